@@ -1,6 +1,7 @@
 //! The store when the log's time is set back.
 
 use super::Store;
+use crate::windows::bundle::Bundle;
 use crate::windows::series::Series;
 use crate::windows::zones::Zones;
 use schema::calendar::SetBack;
@@ -12,7 +13,7 @@ impl Store {
         self.renew_all();
         for roster in &mut self.rosters {
             for slot in 0..roster.len() {
-                let all = roster.series(slot).into_iter().flat_map(|all| all.iter());
+                let all = roster.series(slot).into_iter().flat_map(Bundle::iter);
                 let ahead = all.filter(|series| series.head.last.at_us > back.to_us);
                 let cut: Vec<Series<'static>> = ahead.map(|it| it.until(back.to_us)).collect();
                 for series in &cut {

@@ -116,9 +116,7 @@ impl Node {
         if joins || node.replica.id() != node.config.node.id {
             tasks.push(tokio::spawn(rebuild::take_place(Arc::clone(&node.replica))));
         }
-        if joins {
-            tasks.push(tokio::spawn(joined::settle_in(Arc::clone(&node.replica))));
-        }
+        tasks.extend(joins.then(|| tokio::spawn(joined::settle_in(Arc::clone(&node.replica)))));
         tasks.extend(newcomer.map(|newcomer| tokio::spawn(newcomer.settle(Arc::clone(&node)))));
         node.tasks.lock().extend(tasks);
         tokio::spawn(step_aside(Arc::clone(&node)));

@@ -33,7 +33,7 @@ pub struct UnreadableMessage {
     pub source: String,
     /// A hash of the message.
     pub id: String,
-    /// Empty if it cannot be read.
+    /// Empty if it cannot be read, or if the fault is that of the source.
     pub device_id: String,
     /// Its text speaks of an alarm.
     pub is_urgent: bool,
@@ -55,9 +55,13 @@ struct Run {
 }
 
 impl AlarmCounters {
+    pub(crate) fn end_floods(&mut self) {
+        self.doubtful.clear();
+    }
+
     /// Counts a doubtful alarm that needs a new case. If it is part of a flood, returns the source to file it under.
     fn flooding(&mut self, source: &str, is_vague: bool, now_us: i64) -> Option<String> {
-        let is_over = |run: &Run| now_us - run.last_us > FLOOD_PAUSE_US;
+        let is_over = |run: &Run| (now_us - run.last_us).abs() > FLOOD_PAUSE_US;
         let mut key = (source.to_owned(), is_vague);
         if self.doubtful.len() >= SOURCES_MAX && !self.doubtful.contains_key(&key) {
             let running = self.doubtful.iter().filter(|(_, run)| !is_over(run));
@@ -179,10 +183,7 @@ impl<'a> Pending<'a> {
             return Some(Outcome::Held { alert_id: None, by: ABSENCE.to_owned() });
         }
         if conditions.is_muted(self.from.device, self.kind) {
-            let (alert, spot) =
-                (conditions.plan().words.fault.clone(), Spot::Device(self.from.device));
-            let fault = open_case_of(state, &Verdict { alert, spot, what: What::Over });
-            return fault.map(|id| Outcome::Fault(Some(id)));
+            return fault_of_device(state, self.from.device).map(|id| Outcome::Fault(Some(id)));
         }
         // The rules ignore a second gateway's copy of an alarm, whose case may be closed by now.
         let closed = alerts.closed_last_at(&verdict.alert, state.filing_of(verdict).subject())?;
@@ -220,6 +221,28 @@ pub(crate) fn report_unreadable(state: &mut State, at: At, messages: &[Unreadabl
         let event = EventRef { source, event_id: id, device_id, ..EventRef::default() };
         record(state, at, &event, "the message cannot be read", Outcome::Fault(case));
     }
+}
+
+/// Opens the fault of an event that stands for an alarm field which its mapping does not read. False for any other.
+#[inline]
+pub(crate) fn report_unread_field(
+    state: &mut State,
+    at: At,
+    event: &EventRef<'_>,
+    from: SeenFrom,
+) -> bool {
+    let is_unread = rules::report_unread(&mut state.monitor.conditions, from.device, event);
+    if is_unread && !is_replay(event) {
+        state.watch_rows(at);
+        let case = fault_of_device(state, from.device);
+        record(state, at, event, "an alarm field is not read", Outcome::Fault(case));
+    }
+    is_unread
+}
+
+fn fault_of_device(state: &mut State, device: u32) -> Option<String> {
+    let alert = state.monitor.conditions.plan().words.fault.clone();
+    open_case_of(state, &Verdict { alert, spot: Spot::Device(device), what: What::Over })
 }
 
 /// Outages and silences call a source a gateway.

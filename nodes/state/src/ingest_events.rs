@@ -2,7 +2,7 @@
 //! against the alert rules. The safety rules fire here, in the event's own log entry, without a model.
 
 use super::admission::{Admission, admit};
-use super::alarms::Pending;
+use super::alarms::{self, Pending};
 use super::attribution::{self, Owner};
 use super::check_in::{self, Seen};
 use super::doubts::{self, Compared, Doubt};
@@ -228,44 +228,10 @@ impl State {
             last_packets::note(self, slot, (event, at_us), (dwelling, owner));
         }
         let kind = if signal == Signal::Missing { Kind::Heartbeat } else { kind };
-        let mut doubt = Doubt::Absent;
-        if let Some(from) = from {
-            let changed_before = self.changes.cases.len();
-            let is_air = attribution::is_air_pressure(self, event, kind);
-            let is_unread = rules::report_unread(&mut self.monitor.conditions, from.device, event);
-            let kind = if is_air || is_unread { Kind::Heartbeat } else { kind };
-            let mut seen_as = kind;
-            if self.level >= Level::INTEGRITY {
-                doubt = doubts::assess(self, (event, kind), from, compared);
-                if is_undated(event) && self.monitor.conditions.plan().is_movement(kind) {
-                    seen_as = Kind::Heartbeat;
-                }
-            }
-            let mut alarm = Pending::of(self, event, kind, from, doubt);
-            let is_of_now = alarm.take_if(|it| it.joins_flood(self, at)).is_some()
-                || (is_past
-                    && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind));
-            if !is_of_now && quality != Quality::Backfill {
-                let at_us = if doubt == Doubt::ClockStopped { self.clock_us } else { at_us };
-                self.watch_event(at, (event, seen_as, at_us), from);
-            }
-            if let Some(alarm) = alarm {
-                alarm.settle(self, at);
-            }
-            if event.has(schema::marks::STATE)
-                && let Some(sight) = self.sight_of((event, kind, at_us), from)
-            {
-                let mut verdicts = Vec::new();
-                self.monitor.conditions.apply_revocation(&sight, &mut verdicts);
-                self.take_findings(at, verdicts);
-            }
-            if is_live || is_of_now {
-                super::positions::attach(self, at, event, kind);
-                let is_news = !compared.is_unchanged && !compared.is_self_test;
-                check_in::see(self, at, &Seen { event, kind, at_us, is_news, changed_before });
-            }
-        }
-        self.keep_samples(at, &Received { kind, ..received }, &hangs, recorded.has_samples);
+        let received = Received { kind, ..received };
+        let doubt =
+            from.map_or(Doubt::Absent, |from| self.apply_rules(at, &received, from, compared));
+        self.keep_samples(at, &received, &hangs, recorded.has_samples);
         let Some(value) = recorded.value else { return doubt };
         let quality = match quality {
             _ if signal != Signal::Measured => NO_SIGNAL,
@@ -277,6 +243,53 @@ impl State {
             other => other.as_str(),
         };
         self.write_down(at, (event, value), quality, &hangs);
+        doubt
+    }
+
+    /// Shows an event to the rules and to the check-ins, and sees to it that an alarm has its result.
+    #[inline]
+    fn apply_rules(
+        &mut self,
+        at: At,
+        received: &Received<'_>,
+        from: SeenFrom,
+        compared: Compared,
+    ) -> Doubt {
+        let Received { event, kind, at_us, is_live, .. } = *received;
+        let changed_before = self.changes.cases.len();
+        let is_air = attribution::is_air_pressure(self, event, kind);
+        let is_unread = alarms::report_unread_field(self, at, event, from);
+        let kind = if is_air || is_unread { Kind::Heartbeat } else { kind };
+        let (mut seen_as, mut doubt) = (kind, Doubt::Absent);
+        if self.level >= Level::INTEGRITY {
+            doubt = doubts::assess(self, (event, kind), from, compared);
+            if is_undated(event) && self.monitor.conditions.plan().is_movement(kind) {
+                seen_as = Kind::Heartbeat;
+            }
+        }
+        let is_past = self.monitor.conditions.is_past(at_us, self.clock_us);
+        let mut alarm = Pending::of(self, event, kind, from, doubt);
+        let is_of_now = alarm.take_if(|it| it.joins_flood(self, at)).is_some()
+            || (is_past && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind));
+        if !is_of_now && effective_time_us(at_us, self.clock_us).1 != Quality::Backfill {
+            let at_us = if doubt == Doubt::ClockStopped { self.clock_us } else { at_us };
+            self.watch_event(at, (event, seen_as, at_us), from);
+        }
+        if let Some(alarm) = alarm {
+            alarm.settle(self, at);
+        }
+        if event.has(schema::marks::STATE)
+            && let Some(sight) = self.sight_of((event, kind, at_us), from)
+        {
+            let mut verdicts = Vec::new();
+            self.monitor.conditions.apply_revocation(&sight, &mut verdicts);
+            self.take_findings(at, verdicts);
+        }
+        if is_live || is_of_now {
+            super::positions::attach(self, at, event, kind);
+            let is_news = !compared.is_unchanged && !compared.is_self_test;
+            check_in::see(self, at, &Seen { event, kind, at_us, is_news, changed_before });
+        }
         doubt
     }
 

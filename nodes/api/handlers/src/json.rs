@@ -54,7 +54,7 @@ pub fn reserve_for(text: &[u8]) -> Result<Share, Status> {
     let needed: u64 = text.iter().map(bytes_of).sum();
     reserve(needed).map_err(|shortage| match shortage {
         Shortage::Busy => Status::unavailable("too many requests are being read: send it again in a second"),
-        Shortage::OverBudget { budget_bytes } => proto::error_code::over_size_limit(&format!(
+        Shortage::OverBudget { budget_bytes } => proto::error_code::over_size_limit(format!(
             "this body would take about {} MiB of memory, and a call may take {} MiB: send it in parts",
             needed >> 20,
             budget_bytes >> 20

@@ -34,7 +34,8 @@ impl AlarmField<'_> {
     /// Whether an event of the same message already says what this field may mean.
     pub(super) fn is_explained_by(&self, event: &Event) -> bool {
         let Some(danger) = danger_of(&event.kind) else {
-            let is_upkeep_alarm = event.kind.ends_with(".alarm") || event.kind == "tamper";
+            let is_upkeep_alarm =
+                event.kind.parse().is_ok_and(|it| matches!(it, Kind::Alarm(_) | Kind::Tamper));
             return is_upkeep_alarm && self.sign == Sign::Named && self.danger.is_none();
         };
         let is_on = event.value > 0.0 && !matches!(event.kind.as_str(), "gas" | "co");
@@ -43,7 +44,7 @@ impl AlarmField<'_> {
 }
 
 /// `topic_name` is the name of a payload that is a single value.
-pub(super) fn find<'a>(payload: &'a Value, topic_name: Name) -> Vec<AlarmField<'a>> {
+pub(super) fn find(payload: &Value, topic_name: Name) -> Vec<AlarmField<'_>> {
     let mut search = Search::default();
     search.visit(payload, topic_name, None);
     search.found
@@ -81,7 +82,7 @@ impl<'a> Search<'a> {
             Value::Object(_) => add("", Some(Sign::Named), name.danger),
             Value::Bool(truth) => add("", truth.then_some(Sign::On), name.danger),
             Value::Number(it) => {
-                add("", it.as_f64().and_then(|it| of_number(name, it)), name.danger)
+                add("", it.as_f64().and_then(|it| of_number(name, it)), name.danger);
             }
             Value::String(text) => {
                 for word in text.split(',').map(str::trim) {

@@ -166,10 +166,8 @@ impl Block {
         declared: &[String],
     ) -> Result<Self, MappingError> {
         let mut keys = Keys::of(path, value, KNOWN)?;
-        let when = match keys.take("when") {
-            Some(value) => Condition::parse_all(&keys.path("when"), value)?,
-            None => Vec::new(),
-        };
+        let when = keys.take("when").map(|it| Condition::parse_all(&keys.path("when"), it));
+        let when = when.transpose()?.unwrap_or_default();
         let event_id = match keys.take("event_id") {
             Some(value) => Identity::parse(keys.path("event_id"), value)?,
             None => Identity::Line,
@@ -215,10 +213,7 @@ impl Block {
             kind,
             declared: declared.to_vec(),
             event_time,
-            value: match keys.take("value") {
-                Some(value) => Some(Field::parse(keys.path("value"), value)?),
-                None => None,
-            },
+            value: keys.take("value").map(|it| Field::parse(keys.path("value"), it)).transpose()?,
             unit: text(&mut keys, "unit", Some(Field::constant("")))?,
             source: text(&mut keys, "source", source.cloned())?,
             boot_id: counter(&mut keys, "boot_id")?,

@@ -306,12 +306,8 @@ async fn deliver(
     let timing = timing::Timing { ended_us, attempt, is_delivered: sent.is_ok() };
     let mut next = Attempt { notice_id: notice_id.clone(), ..Attempt::default() };
     let record = |provider_id, error| {
-        Command::RecordDeliveries(vec![Delivery {
-            notice_id: notice_id.clone(),
-            attempt,
-            provider_id,
-            error,
-        }])
+        let delivery = Delivery { notice_id: notice_id.clone(), attempt, provider_id, error };
+        Command::RecordDeliveries(vec![delivery])
     };
     let command = match sent {
         Ok(provider_id) => record(Some(provider_id), String::new()),

@@ -112,7 +112,7 @@ pub struct Gazetteer {
 impl Gazetteer {
     /// A region that is added again answers to its earlier name, too.
     pub fn add(&mut self, mut region: Region) {
-        region.name = without_translation(&region.name).to_owned();
+        region.name = without_translation(&region.name).into();
         let level = region.level.clamp(1, 5) - 1;
         let stem = stem(&region.name, level);
         if !stem.is_empty() {

@@ -75,11 +75,15 @@ impl Alarms {
         }
         let text = &text[..text.len().min(SEARCHED_BYTES_MAX)];
         let (event, text) = (salvage(text, |_| None), String::from_utf8_lossy(text));
+        let mut is_blind = false;
         let is_urgent = match &event {
             Some(event) if is_history(event) => return,
             Some(event) if !event.kind.is_empty() => {
                 match self.plan.kinds.find(&event.kind.trim().to_lowercase()) {
-                    Some(kind) if self.is_blind(kind, event) => may_report_alarm(&text),
+                    Some(kind) if self.is_blind(kind, event) => {
+                        is_blind = true;
+                        may_report_alarm(&text)
+                    }
                     Some(_) => return,
                     None => event.value != 0.0 && mentions_alarm(&event.kind),
                 }
@@ -90,7 +94,9 @@ impl Alarms {
             found.push(UnreadableMessage {
                 source: printable(source, "unknown").unwrap_or_else(|| source.to_owned()),
                 id: formats::content_id(&[&text]),
+                // Anything else, such as a kind that was never declared, is the fault of the source.
                 device_id: event
+                    .filter(|_| is_urgent || is_blind)
                     .map(|it| it.device_id)
                     .filter(|it| printable(it, "").is_none())
                     .unwrap_or_default(),

@@ -121,7 +121,7 @@ impl CheckIns {
             self.timers.extend((it.again_us > back.to_us).then(|| (it.again_us, id.clone())));
             self.by_case.insert(id, it);
         }
-        for (at_us, _) in self.calls.iter_mut() {
+        for (at_us, _) in &mut self.calls {
             back.cap(at_us);
         }
     }

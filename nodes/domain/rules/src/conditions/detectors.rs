@@ -103,13 +103,13 @@ pub fn check_own_kind(
     if super::is_replay(event) || quality == schema::Quality::Backfill {
         return;
     }
-    let own = match conditions.kept.devices.get(slot).filter(|it| it.life() != Life::New) {
-        Some(known) => conditions.detected.get(usize::from(known.class)).copied().flatten(),
-        None => {
-            let name = registers.device(device);
-            let own = registers.rows.text("device", name, "kind").and_then(detected_by);
-            own.filter(|_| conditions.withdrawn_as(name, registers).is_none())
-        }
+    let known = conditions.kept.devices.get(slot).filter(|it| it.life() != Life::New);
+    let own = if let Some(known) = known {
+        conditions.detected.get(usize::from(known.class)).copied().flatten()
+    } else {
+        let name = registers.device(device);
+        let own = registers.rows.text("device", name, "kind").and_then(detected_by);
+        own.filter(|_| conditions.withdrawn_as(name, registers).is_none())
     };
     let Some(own) = own else { return };
     if (before | said) & bit(own) == 0 && !has_earlier_reading(conditions, device, own) {
