@@ -31,6 +31,7 @@ fn who_presses_the_button_again_after_feedback_is_heard_again() {
         street.wait_s(1);
         street.reads(1, "s2", "sos", 1.0);
         assert!(street.waiting(&id).is_empty(), "somebody is there");
+        street.steps(&id, &[Action::Ack]);
         street.steps(&id, &DONE[3..]);
         if verify {
             street.steps(&id, &[Action::Verify]);
