@@ -39,7 +39,7 @@ const SETTING: &[&str] = &[
     "tags", "detection", "sensitivity", "threshold", "limit", "max", "min", "time", "duration", "delay", "interval",
     "mute", "muted", "silence", "silenced", "volume", "ring", "ringtone", "melody", "sound", "siren", "buzzer",
     "beeper", "led", "indicator", "test", "manual", "force", "broadcast", "linkage", "count", "id", "unit", "motion",
-    "available", "supported",
+    "available", "supported", "invert", "humidity", "energy",
 ];
 const MEASURE: &[&str] = &["value", "level", "density", "concentration", "ppm", "lel"];
 #[rustfmt::skip]

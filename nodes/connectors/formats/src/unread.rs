@@ -34,7 +34,8 @@ impl Coverage {
                         Some(list) => (message.value(list), row.pointer(pointer)),
                         None => (row.value(pointer), None),
                     };
-                    let word = word.unwrap_or_default().into_owned();
+                    let is_text = field.is_some_and(Value::is_string);
+                    let word = word.filter(|_| is_text).unwrap_or_default().into_owned();
                     coverage.read.extend(field.map(|it| (std::ptr::from_ref(it), word)));
                 }
                 if let Some(pointer) = block.unreadable_alarm(row, spot) {

@@ -69,7 +69,7 @@ fn the_fault_of_an_unread_alarm_names_its_field() {
 #[test]
 fn two_sensors_that_disagree_and_do_not_change_are_no_movement() {
     let mut street = home(&Rules::initial(), "other");
-    for _ in 0..30 {
+    for _ in 0..48 {
         for (name, value) in [("occupancy", 0.0), ("presence", 1.0)] {
             send(&mut street, "motion", value, &[BRIDGE, (marks::SENSOR, name)]);
         }

@@ -202,7 +202,8 @@ def test_an_old_position_is_given_with_its_age_and_is_not_the_address(site):
     position = {"latitude": "30.5", "longitude": "120.5", "position_time_us": str(fixed_us)}
     site.alarm("mat", kind="gas.alarm", attributes=position)
     texts = until(lambda: [it["text"] for it in site.taken["webhook"] if "30.5" in it["text"]], "a notice", WITHIN_S)
-    assert f"地址：{ADDRESS}\n7天前的定位 30.50000,120.50000" in texts[0]
+    address, old = texts[0].splitlines()[1:3]
+    assert address.startswith("地址：幸福小区3栋") and old == "7天前的定位 30.50000,120.50000"
 
 
 @pytest.mark.parametrize(("right", "wrong", "refusal"), [

@@ -55,7 +55,8 @@ def test_a_signed_push_opens_a_case_and_everything_else_is_counted(api):
     for message in (alarm, alarm, signed(report("d01", fire=1, owner="19900000001"))):
         assert api.secure.get(path, None, message)[0] == 200
     assert [(case.kind, case.rings) for case in cases(api, "d00")] == [("gas_leak", True)]
-    assert [(case.kind, "fire" in case.reason) for case in cases(api, "d01")] == [("device_fault", True)]
+    [fault] = cases(api, "d01")
+    assert fault.kind == "device_fault" and "fire" in api.secure.done("alert", "show", fault.alert_id)
     shown = until(lambda: (it := source(api, "show", "mobile"))["letters"] and it)
     counts = [shown[it] for it in ("state", "received", "stored", "duplicates", "not_understood", "wrong_signatures")]
     assert counts == ["ok", 3, 2, 1, 1, 1] and "fire" in shown["letters"][0]["reason"]
@@ -63,7 +64,7 @@ def test_a_signed_push_opens_a_case_and_everything_else_is_counted(api):
     source(api, "update", "mobile", "--property", "fire=smoke")
     api.secure.get(path, None, signed(report("d01", fire=1, leak=1)))
     assert {case.kind for case in cases(api, "d01")} == {"smoke", "gas_leak", "device_fault"}
-    source(api, "remove", "mobile")
+    source(api, "remove", "mobile", "--yes")
     assert api.secure.get(path, None, alarm)[0] == 404
 
 
