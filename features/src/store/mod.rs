@@ -8,7 +8,6 @@ pub mod estimate;
 pub(crate) mod lookahead;
 pub(crate) mod reading;
 pub(crate) mod roster;
-mod set_back;
 
 use std::sync::{Arc, LazyLock};
 
@@ -26,7 +25,7 @@ use crate::windows::series::{Head, Landing, Series};
 use crate::windows::topic::Topic;
 use crate::windows::window::Window;
 use crate::windows::zones::Zones;
-use schema::calendar::{DAY_US, MINUTE_US};
+use schema::calendar::{DAY_US, MINUTE_US, SetBack};
 use schema::event::VALUE_MAX;
 use schema::{EntityKind, EntitySlots, Kind, Kinds, fixed, is_entity_key};
 
@@ -288,6 +287,27 @@ impl Store {
             self.add(owner, reading);
         }
         self.sweep();
+    }
+
+    /// Forgets the readings that now lie ahead. What has left the windows meanwhile does not return.
+    pub fn set_back(&mut self, back: SetBack) {
+        // Replicas compact at different times, which an earlier log time would show.
+        self.renew_all();
+        for roster in &mut self.rosters {
+            for slot in 0..roster.len() {
+                let all = roster.series(slot).into_iter().flat_map(Bundle::iter);
+                let ahead = all.filter(|series| series.head.last.at_us > back.to_us);
+                let cut: Vec<Series<'static>> = ahead.map(|it| it.until(back.to_us)).collect();
+                for series in &cut {
+                    roster.edit(slot, |all| all.set(series));
+                }
+            }
+        }
+        (self.now_us, self.zones) = (back.to_us, Zones::at(back.to_us));
+        self.samples.set_back(back);
+        if let Some(running) = &mut self.backfill {
+            running.side.set_back(back);
+        }
     }
 
     /// Where windows begin that are read at that time: for a minute all at the same.

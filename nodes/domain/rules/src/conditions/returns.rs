@@ -19,13 +19,13 @@ const APART_US: std::ops::Range<i64> = 12 * HOUR_US..72 * HOUR_US;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Returns {
     /// By the slot of a home whose occupants are all away.
-    activity: OrdMap<u32, Activity>,
+    pub(super) activity: OrdMap<u32, Activity>,
     /// Homes whose absences are to be ended.
     returned: OrdSet<u32>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-struct Activity {
+pub(super) struct Activity {
     /// The first movement of the newest day that had any, and how many followed.
     first_us: i64,
     movements: u8,

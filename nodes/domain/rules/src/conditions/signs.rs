@@ -4,6 +4,7 @@ use super::detectors::Detectors;
 use super::engine::Conditions;
 use super::previous::{Novelty, is_undated};
 use super::returns::Returns;
+use super::set_back::{cap_ticks, change_each};
 use super::sight::Sight;
 use super::tick::{self, TICKS_PER_S};
 use imbl::OrdMap;
@@ -82,6 +83,17 @@ impl Signs {
         last.at_us = if at_us < event.event_time_us { last.at_us } else { at_us };
         let is_same = std::mem::replace(&mut last.value, value) == value;
         Some(if is_same { Novelty::NoChange } else { Novelty::AsSent })
+    }
+
+    pub(super) fn set_back(&mut self, back: schema::calendar::SetBack) {
+        change_each(&mut self.breaths, |at| cap_ticks(back, [at]));
+        for (key, mut sensors) in self.sensors.clone() {
+            for sensor in &mut sensors {
+                back.cap(&mut sensor.at_us);
+            }
+            self.sensors.insert(key, sensors);
+        }
+        self.returns.activity.clear();
     }
 
     pub(super) fn erase(&mut self, device: u32) {
