@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 
 from api_client import Api, load_district
 from browser import chromium
@@ -34,6 +35,13 @@ def test_a_sender_is_tried_and_connected_and_its_alarm_shows_its_position(tmp_pa
         browser.go("/data/sources/watches")
         browser.see("正常", "device_id")
         browser.check("sources-one")
-        browser.sign_in(secure, "night", "duty_officer", at=f"/desk/{api('Alerts/List').alerts[0].alert_id}")
+        [case] = [it for it in api("Alerts/List").alerts if it.kind == "sos"]
+        browser.sign_in(secure, "night", "duty_officer", at=f"/desk/{case.alert_id}")
         browser.see("定位 31.23456, 121.40000 ±12 m")
         browser.check("sources-position")
+        fixed = time.strftime("%FT%TZ", time.gmtime(time.time() - 7.5 * 86400))
+        old = ALARM | {"device": {"uniqueId": "d01"}, "position": ALARM["position"] | {"fixTime": fixed}}
+        assert secure.get(path, None, old)[0] == 200
+        [case] = [it for it in api("Alerts/List").alerts if "d01" in it.devices]
+        browser.go(f"/desk/{case.alert_id}")
+        browser.see("7 天的位置，不是当前位置")
