@@ -115,7 +115,7 @@ impl<'a> Pending<'a> {
             Doubt::ClockBehind | Doubt::ClockStopped => state.clock_us,
             Doubt::Absent | Doubt::Late | Doubt::Noted => event.event_time_us.min(state.clock_us),
         };
-        let alarm = conditions.alarm(&state.sight_of((event, kind, at_us), from)?)?;
+        let alarm = rules::alarm_of(conditions, &state.sight_of((event, kind, at_us), from)?)?;
         Some(Self { event, kind, from, at_us, doubt, alarm })
     }
 
@@ -182,7 +182,7 @@ impl<'a> Pending<'a> {
         if rules::pauses::is_excused(conditions, verdict, state.directory()) {
             return Some(Outcome::Held { alert_id: None, by: ABSENCE.to_owned() });
         }
-        if conditions.is_muted(self.from.device, self.kind) {
+        if rules::is_muted(conditions, self.from.device, self.kind) {
             return fault_of_device(state, self.from.device).map(|id| Outcome::Fault(Some(id)));
         }
         // The rules ignore a second gateway's copy of an alarm, whose case may be closed by now.

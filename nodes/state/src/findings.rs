@@ -81,7 +81,7 @@ impl State {
         let is_revocation = kind.device_alarm().is_some() && event.value == 0.0;
         if let Some(sight) = as_of_now.filter(|_| is_revocation && self.level >= Level::V2) {
             let mut verdicts = Vec::new();
-            self.monitor.conditions.revoke_late_alarm(&sight, &mut verdicts);
+            rules::revoke_late_alarm(&mut self.monitor.conditions, &sight, &mut verdicts);
             self.take_findings(at, verdicts);
         }
         let conditions = &mut self.monitor.conditions;

@@ -83,8 +83,7 @@ fn a_flood_of_doubtful_alarms_is_one_case_and_hides_no_other_alarm() {
     let flood = (0..500).map(|n| marked(event(&street, &format!("x{n}"), "sos", 0), marks::DOUBT));
     let flood = flood.collect();
     send(&mut street, flood);
-    let case = street.newest();
-    assert_eq!((case.kind.as_str(), case.subject()), ("device_fault", "gateway:gateway"));
+    let case = street.state.cases().alerts.open_at("device_fault", "gateway:gateway").unwrap();
     assert!(street.rings(&case.alert_id));
     assert_eq!(open_cases(&street), 11);
     let results = street.written("alarm_result", "result");

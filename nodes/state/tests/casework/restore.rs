@@ -42,6 +42,7 @@ fn absence(street: &mut Street, resident: &str, step: AbsenceStep) {
 
 fn silence(street: &mut Street, home: &str) -> String {
     let wanted = SilenceWanted::new((Scope::Dwelling, home), 600, "fitter", "new detector");
+    let wanted = SilenceWanted { kinds: vec!["gas_leak".to_owned()], ..wanted };
     let Reply::Silence(silence) = street.done(&Command::BeginSilence(Box::new(wanted))) else {
         panic!("no silence");
     };

@@ -4,6 +4,7 @@
 use crate::IngestApi;
 use formats::alarm_words::{is_denial, may_report_alarm, mentions_alarm};
 use formats::envelope::{printable, repair, salvage};
+use replica::Machine;
 use rules::Plan;
 use schema::calendar::HOUR_US;
 use schema::event::{BACKFILL_US, REPLAY, VALUE_MAX};
@@ -30,6 +31,7 @@ fn is_history(event: &Event) -> bool {
 }
 
 pub(super) struct Alarms {
+    machine: Arc<Machine>,
     plan: Arc<Plan>,
     pub(super) now_us: i64,
     /// Events from before raise no case by their own time.
@@ -46,7 +48,8 @@ impl Alarms {
         let is_city = api.replica.warehouse().city().is_some();
         let check = api.replica.machine().event_check();
         let can_report = !is_city && (check.is_new || check.level >= Level::V2);
-        Self { oldest_us: now_us - plan.paging_age_us, plan, now_us, is_city, can_report }
+        let machine = Arc::clone(api.replica.machine());
+        Self { oldest_us: now_us - plan.paging_age_us, machine, plan, now_us, is_city, can_report }
     }
 
     /// The event, repaired if need be, if it is an alarm and not marked as history.
@@ -85,7 +88,10 @@ impl Alarms {
                         may_report_alarm(&text)
                     }
                     Some(_) => return,
-                    None => event.value != 0.0 && mentions_alarm(&event.kind),
+                    None => {
+                        (event.value != 0.0 && mentions_alarm(&event.kind))
+                            || self.may_be_press(event)
+                    }
                 }
             }
             _ => may_report_alarm(&text),
@@ -103,6 +109,14 @@ impl Alarms {
                 is_urgent,
             });
         }
+    }
+
+    /// Whether a registered SOS button says that something has happened.
+    fn may_be_press(&self, event: &Event) -> bool {
+        let is_occurrence = event.value.is_nan() || (event.value - 1.0).abs() < f64::EPSILON;
+        is_occurrence
+            && self.machine.read().rows().text("device", &event.device_id, "kind")
+                == Some(Kind::Sos.as_str())
     }
 
     /// Whether a detector of danger has sent something other than a value that it can measure.

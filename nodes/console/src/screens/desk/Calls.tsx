@@ -13,7 +13,7 @@ import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
 import { callees, CallList, RevealButton, useReveal, type Callee } from "../people/CallList";
 import { joined } from "../people/describe";
-import { oldestFirst, type Case } from "./facts";
+import { oldestFirst, sourceOf, type Case } from "./facts";
 import { shortName } from "./History";
 import { CALL_RESULTS, callResultLabel, roleLabel } from "./phrases";
 import { useId } from "../../ui/id";
@@ -26,9 +26,9 @@ const EMERGENCY = [
   t("燃气公司", "Gas company"),
 ];
 
-/** The resident whom a case is about. Where no home is known, the case has its device's key instead. */
+/** The resident whom a case is about. Where no home is known, the case has its device's or source's key instead. */
 function residentOf(alert: Case): string {
-  const isPerson = alert.resident_key !== "" && !alert.devices.includes(alert.resident_key);
+  const isPerson = alert.resident_key !== "" && !alert.devices.includes(alert.resident_key) && !sourceOf(alert);
   return isPerson ? alert.resident_key : (oldestFirst(alert)[0]?.resident_key ?? "");
 }
 

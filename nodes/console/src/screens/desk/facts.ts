@@ -59,9 +59,13 @@ export function positionText({ latitude, longitude, accuracy_m }: Api["AlarmPosi
   return `${t("定位", "Position")} ${latitude.toFixed(5)}, ${longitude.toFixed(5)}${accuracy}`;
 }
 
+/** The source or gateway that a case is about as a whole, if any. */
+export const sourceOf = (alert: Case): string => (alert.dwelling_id ? "" : (/^gateway:(.*)/.exec(alert.resident_key)?.[1] ?? ""));
+
 /** What the registers do not know stays the key that the case came with. */
 export function placeText(alert: Case): string {
   if (alert.position && !positionAge(alert)) return positionText(alert.position);
+  if (sourceOf(alert)) return t(`数据来源 ${sourceOf(alert)}`, `Source ${sourceOf(alert)}`);
   const home = addressText(alert.home, alert.address) || alert.dwelling_id || alert.resident_key || alert.region;
   return joined(home, ...(alert.rooms ?? []));
 }

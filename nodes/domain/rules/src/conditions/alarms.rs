@@ -27,53 +27,51 @@ impl Plan {
     }
 }
 
-impl Conditions {
-    /// `None` if no rule counts the event, or if that depends on the bed, the hour or another sensor.
-    pub fn alarm(&self, sight: &Sight<'_>) -> Option<Alarm> {
-        let is_own = sight.kind.measure().is_signal || sight.kind.device_alarm().is_some();
-        // Any positive value of a button is a press.
-        let value = if is_own { sight.value.max(MICROS) } else { sight.value };
-        let counting =
-            self.plan.of_kind(sight.kind).iter().filter(|it| self.plan.counts(**it, value));
-        let is_immediate = |judge: &Judge| matches!(judge.test, Test::Within { count: 1, .. });
-        let judge = counting
-            .filter_map(|(rule, _)| self.plan.judge(*rule))
-            .filter(|it| it.when == When::Always && it.parts.len() == 1)
-            .filter(|it| is_own || it.severity == Severity::Critical)
-            .filter(|it| sight.stands || !it.only_standing)
-            .min_by_key(|it| (!is_immediate(it), it.severity))?;
-        let what = What::Fire {
-            severity: judge.severity,
-            level: judge.level,
-            event_us: sight.at_us,
-            evidence: vec![sight.id.to_owned()],
-            devices: vec![sight.device],
-            reason: judge.says.clone(),
-        };
-        let spot = Spot::Place(sight.subject_for(judge));
-        Some(Alarm {
-            verdict: Verdict { alert: Arc::clone(&judge.alert), spot, what },
-            severity: judge.severity,
-            is_immediate: is_immediate(judge),
-        })
-    }
+/// `None` if no rule counts the event, or if that depends on the bed, the hour or another sensor.
+pub fn alarm_of(conditions: &Conditions, sight: &Sight<'_>) -> Option<Alarm> {
+    let is_own = sight.kind.measure().is_signal || sight.kind.device_alarm().is_some();
+    // Any positive value of a button is a press.
+    let value = if is_own { sight.value.max(MICROS) } else { sight.value };
+    let counting =
+        conditions.plan.of_kind(sight.kind).iter().filter(|it| conditions.plan.counts(**it, value));
+    let is_immediate = |judge: &Judge| matches!(judge.test, Test::Within { count: 1, .. });
+    let judge = counting
+        .filter_map(|(rule, _)| conditions.plan.judge(*rule))
+        .filter(|it| it.when == When::Always && it.parts.len() == 1)
+        .filter(|it| is_own || it.severity == Severity::Critical)
+        .filter(|it| sight.stands || !it.only_standing)
+        .min_by_key(|it| (!is_immediate(it), it.severity))?;
+    let what = What::Fire {
+        severity: judge.severity,
+        level: judge.level,
+        event_us: sight.at_us,
+        evidence: vec![sight.id.to_owned()],
+        devices: vec![sight.device],
+        reason: judge.says.clone(),
+    };
+    let spot = Spot::Place(sight.subject_for(judge));
+    Some(Alarm {
+        verdict: Verdict { alert: Arc::clone(&judge.alert), spot, what },
+        severity: judge.severity,
+        is_immediate: is_immediate(judge),
+    })
+}
 
-    /// Whether the rules ignore a sensor because it flaps.
-    pub fn is_muted(&self, device: u32, kind: Kind) -> bool {
-        self.plan.flap(kind).is_some_and(|it| it.mute)
-            && self.kept.flaps.get((device, kind.code())).is_some_and(|it| it.is_faulty)
-    }
+/// Whether the rules ignore a sensor because it flaps.
+pub fn is_muted(conditions: &Conditions, device: u32, kind: Kind) -> bool {
+    conditions.plan.flap(kind).is_some_and(|it| it.mute)
+        && conditions.kept.flaps.get((device, kind.code())).is_some_and(|it| it.is_faulty)
+}
 
-    /// Ends a device's own alarm that was counted at its receipt, if this old revocation is newer than the alarm.
-    pub fn revoke_late_alarm(&mut self, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
-        let is_revoked = self.plan.of_kind(sight.kind).iter().any(|(rule, _)| {
-            let watch = self.kept.watches.get(&(sight.subject(), *rule));
-            let own = watch.into_iter().flat_map(|it| &it.readings);
-            let newest = own.filter(|it| it.device == sight.device && it.counts);
-            newest.map(|it| it.said_us).max().is_some_and(|said_us| said_us < sight.said_us)
-        });
-        if is_revoked {
-            self.hold(&Sight { at_us: sight.now_us, ..*sight }, false, false, out);
-        }
+/// Ends a device's own alarm that was counted at its receipt, if this old revocation is newer than the alarm.
+pub fn revoke_late_alarm(conditions: &mut Conditions, sight: &Sight<'_>, out: &mut Vec<Verdict>) {
+    let is_revoked = conditions.plan.of_kind(sight.kind).iter().any(|(rule, _)| {
+        let watch = conditions.kept.watches.get(&(sight.subject(), *rule));
+        let own = watch.into_iter().flat_map(|it| &it.readings);
+        let newest = own.filter(|it| it.device == sight.device && it.counts);
+        newest.map(|it| it.said_us).max().is_some_and(|said_us| said_us < sight.said_us)
+    });
+    if is_revoked {
+        conditions.hold(&Sight { at_us: sight.now_us, ..*sight }, false, false, out);
     }
 }

@@ -54,7 +54,7 @@ mod watches;
 mod wheel;
 mod withdrawn;
 
-pub use alarms::Alarm;
+pub use alarms::{Alarm, alarm_of, is_muted, revoke_late_alarm};
 pub use body_sensors::{Signal, WearerChange};
 pub use clock::is_replay;
 pub use data_faults::{check_data, check_reader, has_unread_samples};

@@ -63,7 +63,8 @@ def case_of(site, device):
 @pytest.mark.parametrize(("flaw", "kind"), [
     ({"rssi": -70}, "sos"), ({"value": True}, "sos"), ({"value": "pressed"}, "sos"), ({"kind": " SOS"}, "sos"),
     ({"kind": "gas", "value": "35"}, "gas_leak"), ({"kind": "gas", "value": True}, "gas_leak"),
-    ({"kind": "gas", "value": 35, "unit": "LEL(%v)"}, "gas_leak"), ({"kind": "co.alarm", "value": None}, "carbon_monoxide"),
+    ({"kind": "gas", "value": 35, "unit": "LEL(%v)"}, "gas_leak"),
+    ({"kind": "co.alarm", "value": None}, "carbon_monoxide"),
 ])
 def test_an_alarm_with_a_small_flaw_opens_a_doubtful_case(site, device, flaw, kind):
     assert post(site, [event(device) | flaw]) == 200
@@ -116,7 +117,7 @@ def test_another_regions_gateway_opens_a_doubtful_case_and_a_stranger_nothing(si
 
 @pytest.mark.parametrize(("flaw", "severity"), [
     ({"kind": "panic"}, "critical"), ({"kind": "gas", "value": "ALARM"}, "critical"),
-    ({"kind": "gas", "value": -1}, "minor"),
+    ({"kind": "button"}, "critical"), ({"kind": "gas", "value": -1}, "minor"),
 ])
 def test_what_may_be_an_alarm_and_cannot_be_read_is_a_fault(site, device, flaw, severity):
     post(site, [event(device, "battery", value=-1), event(device, "gas", value=0, seq=-1)])
@@ -126,7 +127,7 @@ def test_what_may_be_an_alarm_and_cannot_be_read_is_a_fault(site, device, flaw, 
 
 
 def test_an_unknown_kind_is_a_fault_of_its_sender_which_rings_for_an_sos_that_is_cut_off(site):
-    post(site, [event("d00", "teleport")])
+    post(site, [event("d00", "spo2", value=97)])
     assert results(site, "a.resident_key = 'gateway:owner'")[-1]["severity"] == "minor"
     assert post(site, json.dumps(event("d00"))[:-30]) == 400
     case = results(site, "a.resident_key = 'gateway:owner'")[-1]
@@ -154,7 +155,8 @@ def disturb(site, luck, device):
     backlog = [event(device, "heartbeat", ago_us=HOUR)] * luck.randrange(2)
     for _ in range(luck.randint(1, 2)):
         node = luck.choice([at for at, it in enumerate(site.nodes) if it.process.poll() is None])
-        until(lambda node=node: post(site, [alarm, *backlog], node=node) == 200, "it is taken", WITHIN_S, ignoring=OSError)
+        until(lambda node=node: post(site, [alarm, *backlog], node=node) == 200, "it is taken", WITHIN_S,
+              ignoring=OSError)
     return {"event_id": alarm["event_id"], "result": "held" if silenced else "case"}
 
 

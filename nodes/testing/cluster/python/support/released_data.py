@@ -81,5 +81,6 @@ def digest_of(cursor, query):
 
 def check_tables(cursor, answers):
     tables = answers["tables"].items()
-    found = {name: digest_of(cursor, rows_until(answers["log_index"], name, was["columns"])) for name, was in tables}
+    found = {name: digest_of(cursor, rows_until(was.get("log_index", answers["log_index"]), name, was["columns"]))
+             for name, was in tables}
     assert found == {name: (was["rows"], was["sha256"]) for name, was in tables}
