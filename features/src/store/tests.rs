@@ -91,8 +91,7 @@ fn live_windows_are_listed_by_kind() {
 
 #[test]
 fn replicas_agree_after_a_set_back_however_far_each_had_compacted() {
-    let back =
-        schema::calendar::SetBack { from_us: NOW_US + 30 * HOUR_US, to_us: NOW_US + MINUTE_US };
+    let back = SetBack { from_us: NOW_US + 30 * HOUR_US, to_us: NOW_US + MINUTE_US };
     let stores = [false, true].map(|has_compacted| {
         let mut store = Store::new();
         store.advance(NOW_US);

@@ -23,6 +23,8 @@ const SOURCES_MAX: usize = 256;
 const OTHER_SOURCES: &str = "*";
 /// The escalation level that is notified at once of a fault that may stand for a danger.
 const CENTRE: u32 = 3;
+/// How far a device's clock may lag behind before its alarm counts as older than a silence.
+const SKEW_US: i64 = 5 * MINUTE_US;
 /// As `held_by`: everybody is recorded as away, so that stillness is expected.
 const ABSENCE: &str = "absence";
 
@@ -161,11 +163,23 @@ impl<'a> Pending<'a> {
         if !self.alarm.is_immediate {
             return;
         }
+        self.lift_if_earlier(state, at);
         let outcome = self.outcome(state).or_else(|| {
             state.take_findings(at, vec![self.alarm.verdict.clone()]);
             self.outcome(state)
         });
         self.record(state, at, outcome.unwrap_or(Outcome::Fault(None)));
+    }
+
+    /// A silence does not hold a late alarm from before it began.
+    fn lift_if_earlier(&self, state: &mut State, at: At) {
+        let Some(Outcome::Held { alert_id: Some(id), by }) = self.outcome(state) else { return };
+        let Some(silence) = state.cases.casework.silences.get(&by) else { return };
+        if (SKEW_US..BACKFILL_US).contains(&(silence.from_us - self.event.event_time_us)) {
+            let Alarm { verdict, severity, .. } = &self.alarm;
+            let hazard = cases::Hazard { kind: &verdict.alert, severity: *severity, level: 1 };
+            state.write_cases(|cases| cases.lift(at, &id, hazard));
+        }
     }
 
     fn outcome(&self, state: &mut State) -> Option<Outcome> {
@@ -234,7 +248,14 @@ pub(crate) fn report_unread_field(
     let is_unread = rules::report_unread(&mut state.monitor.conditions, from.device, event);
     if is_unread && !is_replay(event) {
         state.watch_rows(at);
-        let case = fault_of_device(state, from.device);
+        // The mapping doubts the event if the field says that a danger is present.
+        let case = match event.attribute(marks::FAULT).filter(|_| event.has(marks::DOUBT)) {
+            Some(reason) => {
+                let (spot, device) = (Spot::Device(from.device), Some(from.device));
+                Fault { spot, id: event.event_id, device, is_urgent: true, reason }.raise(state, at)
+            }
+            None => fault_of_device(state, from.device),
+        };
         record(state, at, event, "an alarm field is not read", Outcome::Fault(case));
     }
     is_unread

@@ -31,6 +31,11 @@ pub(super) struct AlarmField<'a> {
 }
 
 impl AlarmField<'_> {
+    /// Whether it says that a danger to life is present.
+    pub(super) fn is_urgent(&self) -> bool {
+        self.sign != Sign::Level && self.danger.is_some_and(|it| it != Kind::Water)
+    }
+
     /// Whether an event of the same message already says what this field may mean.
     pub(super) fn is_explained_by(&self, event: &Event) -> bool {
         let Some(danger) = danger_of(&event.kind) else {

@@ -4,7 +4,7 @@ use schema::Kind;
 use serde_json::Value;
 
 /// A word of a name, and the danger that it stands for.
-const DANGERS: [(&str, Kind); 24] = [
+const DANGERS: [(&str, Kind); 26] = [
     ("smoke", Kind::Smoke),
     ("fire", Kind::Smoke),
     ("烟雾", Kind::Smoke),
@@ -28,6 +28,8 @@ const DANGERS: [(&str, Kind); 24] = [
     ("emergency", Kind::Sos),
     ("help", Kind::Sos),
     ("求助", Kind::Sos),
+    ("求救", Kind::Sos),
+    ("紧急呼", Kind::Sos),
     ("apnea", Kind::Respiration),
 ];
 const ALARM: &[&str] =
@@ -172,6 +174,16 @@ pub fn is_denial(text: &str) -> bool {
 pub fn mentions_alarm(text: &str) -> bool {
     let is_danger = |kind| !matches!(kind, Kind::Gas | Kind::Co);
     words(text).map(Name::of).any(|it| it.says_alarm || it.danger.is_some_and(is_danger))
+}
+
+/// Whether a name is that of an alarm, as `gas_leak` is and `alarm_volume` is not.
+pub fn names_alarm(name: &str) -> bool {
+    mentions_alarm(name) && !Name::of(name).has_other_words
+}
+
+/// Whether a value says that an alarm is off, as `no_alarm` and 未报警 do.
+pub(super) fn says_off(value: &str) -> bool {
+    is_denial(value) || is_quiet(value) || is_in(value, &["released", "standby", "未"])
 }
 
 /// Whether a message may report an alarm. In JSON, a field such as `"smoke": false` does not.

@@ -1,7 +1,7 @@
 //! Flawed events, read and repaired as far as possible. Entry points do this for alarms only, and reject every other
 //! such event.
 
-use crate::alarm_words::is_denial;
+use crate::alarm_words::says_off;
 use crate::content_id;
 use crate::inference::non_finite::to_strict_json;
 use base64::Engine as _;
@@ -134,7 +134,7 @@ pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<E
 fn reading(value: &Value) -> Option<f64> {
     match value {
         Value::Bool(is_on) => Some(u8::from(*is_on).into()),
-        Value::String(text) if is_denial(text) => Some(0.0),
+        Value::String(text) if says_off(text) => Some(0.0),
         other => other.as_str()?.trim().parse().ok(),
     }
 }

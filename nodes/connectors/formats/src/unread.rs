@@ -76,13 +76,17 @@ pub(super) fn faults(
     let events = outcomes.iter().flatten();
     let events: BTreeMap<_, _> =
         events.map(|it| ((&it.device_id, &it.kind, it.value > 0.0), it)).collect();
+    let mut urgent = HashSet::new();
     let unread = fields.iter().filter_map(|field| {
         let device = device_at(blocks, row, &field.path);
         let mut own =
             events.values().filter(|it| device.as_ref().is_none_or(|id| *id == it.device_id));
         let name = field.named_by.and_then(Value::as_str).unwrap_or(field.word);
-        (!own.any(|it| field.is_explained_by(it)))
-            .then(|| (device, describe(&field.path, name, spot)))
+        if own.any(|it| field.is_explained_by(it)) {
+            return None;
+        }
+        urgent.extend(device.clone().filter(|_| field.is_urgent()));
+        Some((device, describe(&field.path, name, spot)))
     });
     let unread: Vec<_> = unread.take(FIELDS_MAX).collect();
     let refusal = first.refusal(row, spot, reason(unread.iter().map(|it| it.1.as_str())));
@@ -92,8 +96,13 @@ pub(super) fn faults(
             by_device.entry(device).or_default().push(field);
         }
     }
-    let faults =
-        by_device.into_iter().map(|(device, fields)| Ok(fault(&refusal, device, fields, spot)));
+    let faults = by_device.into_iter().map(|(device, fields)| {
+        let mut fault = fault(&refusal, device, fields, spot);
+        if urgent.contains(device) {
+            super::envelope::add_doubt(&mut fault, "it may report a danger");
+        }
+        Ok(fault)
+    });
     let mut all: Vec<Outcome> = faults.collect();
     if !unread.is_empty() {
         all.push(Err(refusal));

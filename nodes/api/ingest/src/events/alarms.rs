@@ -2,32 +2,35 @@
 //! The state machine decides what becomes of either.
 
 use crate::IngestApi;
-use formats::alarm_words::{is_denial, may_report_alarm, mentions_alarm};
+use formats::alarm_words::{is_denial, may_report_alarm, mentions_alarm, names_alarm};
 use formats::envelope::{printable, repair, salvage};
 use replica::Machine;
 use rules::Plan;
 use schema::calendar::HOUR_US;
 use schema::event::{BACKFILL_US, REPLAY, VALUE_MAX};
-use schema::{Event, EventRef, Kind, marks};
+use schema::{Event, EventRef, Kind, Severity, marks};
 use state::{Level, UnreadableMessage};
 use std::sync::Arc;
 
 /// A request is an upload of history if so many of its events are over a week old, and these span more than an hour.
 const BULK_EVENTS: usize = 64;
-/// How many unreadable messages of one request are reported one by one.
+/// How many unreadable messages of one request are reported one by one: any, and those that speak of an alarm.
 const UNREADABLE_MAX: usize = 16;
+const URGENT_MAX: usize = 1_000;
 /// How much of an unreadable message is searched for an alarm.
 const SEARCHED_BYTES_MAX: usize = 64 << 10;
 
-/// Whether an attribute says that its event is no replay. It is removed, since its presence alone marks one.
-pub(super) fn denies_replay(name: &str, value: &str) -> bool {
-    name == REPLAY && is_denial(value)
+/// Whether an attribute says that its event is no replay, or no self-test. It is removed, since its presence alone
+/// marks one.
+pub(super) fn is_denied(name: &str, value: &str) -> bool {
+    (name == REPLAY || (name == marks::SELF_TEST && !value.is_empty())) && is_denial(value)
 }
 
 fn is_history(event: &Event) -> bool {
-    event.attributes.iter().any(|(name, value)| {
-        name == marks::BACKLOG || (name == REPLAY && !denies_replay(name, value))
-    })
+    event
+        .attributes
+        .iter()
+        .any(|(name, value)| name == marks::BACKLOG || (name == REPLAY && !is_denied(name, value)))
 }
 
 pub(super) struct Alarms {
@@ -57,7 +60,7 @@ impl Alarms {
         if self.is_city || is_history(&event) || event.attributes.contains_key(marks::CUMULATIVE) {
             return None;
         }
-        event.attributes.remove(REPLAY);
+        event.attributes.retain(|name, value| !is_denied(name, value));
         // Rules take readings of one device and one time for one reading.
         repair(&mut event, self.now_us + position as i64, self.oldest_us);
         let kind = event.settle(self.now_us, &self.plan.kinds).ok()?;
@@ -73,7 +76,7 @@ impl Alarms {
         text: &[u8],
     ) {
         let is_full = found.len() >= UNREADABLE_MAX;
-        if !self.can_report || (is_full && found.iter().any(|it| it.is_urgent)) {
+        if !self.can_report || found.len() >= URGENT_MAX {
             return;
         }
         let text = &text[..text.len().min(SEARCHED_BYTES_MAX)];
@@ -85,13 +88,12 @@ impl Alarms {
                 match self.plan.kinds.find(&event.kind.trim().to_lowercase()) {
                     Some(kind) if self.is_blind(kind, event) => {
                         is_blind = true;
-                        may_report_alarm(&text)
+                        let json: serde_json::Value =
+                            serde_json::from_str(&text).unwrap_or_default();
+                        json["value"].as_str().is_some_and(mentions_alarm)
                     }
                     Some(_) => return,
-                    None => {
-                        (event.value != 0.0 && mentions_alarm(&event.kind))
-                            || self.may_be_press(event)
-                    }
+                    None => self.may_be_danger(event),
                 }
             }
             _ => may_report_alarm(&text),
@@ -111,12 +113,16 @@ impl Alarms {
         }
     }
 
-    /// Whether a registered SOS button says that something has happened.
-    fn may_be_press(&self, event: &Event) -> bool {
+    /// Whether an unknown kind is named like an alarm or a grave case, or is an SOS button's report of something.
+    fn may_be_danger(&self, event: &Event) -> bool {
+        let mut grave = self.plan.judges.iter().filter(|it| it.severity != Severity::Minor);
+        let is_named = names_alarm(&event.kind) || grave.any(|it| *it.alert == event.kind);
         let is_occurrence = event.value.is_nan() || (event.value - 1.0).abs() < f64::EPSILON;
-        is_occurrence
-            && self.machine.read().rows().text("device", &event.device_id, "kind")
-                == Some(Kind::Sos.as_str())
+        let is_button = || {
+            let state = self.machine.read();
+            state.rows().text("device", &event.device_id, "kind") == Some(Kind::Sos.as_str())
+        };
+        (is_named && event.value != 0.0) || (is_occurrence && is_button())
     }
 
     /// Whether a detector of danger has sent something other than a value that it can measure.

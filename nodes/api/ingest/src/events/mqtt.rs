@@ -1,6 +1,6 @@
 //! A batch of MQTT, Kafka or HTTP messages into the log, again and again until it is there.
 
-use super::alarms::{Alarms, denies_replay};
+use super::alarms::{Alarms, is_denied};
 use crate::IngestApi;
 use crate::feeds::take_lines;
 use bytes::Bytes;
@@ -122,7 +122,7 @@ impl Intake {
             }
         }
         for event in read.iter_mut().flatten() {
-            event.attributes.retain(|name, value| !denies_replay(name, value));
+            event.attributes.retain(|name, value| !is_denied(name, value));
         }
         if *is_retained {
             // A retained message with an old or invalid time is not from a wrong clock of now.

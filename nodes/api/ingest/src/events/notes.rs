@@ -61,7 +61,9 @@ pub(super) fn of(answer: &AppendResponse, paging_age_us: i64, others: Vec<String
         ));
     }
     if doubtful > 0 {
-        notes.push(format!("{doubtful} alarms were taken as doubtful: check their ids and times"));
+        notes.push(format!(
+            "{doubtful} alarms were taken as doubtful: the column doubt of alarm_result says why"
+        ));
     }
     notes.extend(others);
     notes.join("; ")

@@ -1,6 +1,6 @@
 //! Events in: checked one by one, made durable together.
 
-use super::alarms::{Alarms, denies_replay};
+use super::alarms::{Alarms, is_denied};
 use super::notes;
 use crate::IngestApi;
 use crate::feeds::{for_flight, ingested};
@@ -353,7 +353,7 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
     let check = api.replica.machine().event_check();
     let (caller, mut invalid) = (current(), Vec::new());
     for (position, event) in events.iter_mut().enumerate() {
-        event.attributes.retain(|(name, value)| !denies_replay(name, value));
+        event.attributes.retain(|(name, value)| !is_denied(name, value));
         let as_sent = (event.value, event.unit);
         let reason = match check.settle(event, alarms.now_us) {
             Ok(()) if may_send(api, &caller, &alarms, event) => continue,

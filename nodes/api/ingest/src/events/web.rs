@@ -46,15 +46,19 @@ pub(crate) struct Asked {
 pub(crate) async fn events(
     State(api): State<Arc<IngestApi>>,
     asked: Result<Query<Asked>, QueryRejection>,
-    posted: HttpBody,
+    posted: Result<HttpBody, Response>,
 ) -> Response {
-    let Query(asked) = match asked {
-        Ok(asked) => asked,
-        Err(error) => return refuse(&ErrorCode::InvalidEvent.status(error.body_text())),
+    let posted = match posted {
+        Ok(posted) => posted,
+        Err(refusal) => return Box::pin(report_unread_body(&api, refusal)).await,
     };
     let (headers, body, most) = (&posted.headers, &posted.body, api.limits.events_per_request);
     let refusal = async |reason: String| {
         Box::pin(refuse_body(&api, headers, body, ErrorCode::InvalidEvent.status(reason))).await
+    };
+    let Query(asked) = match asked {
+        Ok(asked) => asked,
+        Err(error) => return refuse(&refusal(error.body_text()).await),
     };
     let alarms = Alarms::new(&api);
     let parsed = match parse_keeping_alarms(&alarms, headers, body, most) {
@@ -96,6 +100,20 @@ pub(crate) async fn events(
         Ok(answer) => axum::Json(accepted(answer, &positions, bad)).into_response(),
         Err(status) => refuse(&status),
     }
+}
+
+/// A body that is too large, or cannot be unpacked, is a fault of its sender. Returns the refusal.
+async fn report_unread_body(api: &IngestApi, refusal: Response) -> Response {
+    let mut unreadable = Vec::new();
+    if matches!(refusal.status().as_u16(), 400 | 413 | 415) {
+        note_unreadable(
+            api,
+            &Alarms::new(api),
+            &mut unreadable,
+            refusal.status().as_str().as_bytes(),
+        );
+    }
+    report(api, unreadable).await.map_or_else(|status| refuse(&status), |()| refusal)
 }
 
 /// Takes the alarms of a body that is refused, whatever its layout, and reports what may be one but cannot be read.

@@ -129,6 +129,21 @@ impl Watch {
         Some(said)
     }
 
+    /// Fires on a run that had lasted long enough, by its device's clock, when the reading `next` ended it. Both
+    /// came late, so that the log's clock never showed it.
+    pub fn fire_if_lasted(&mut self, judge: &Judge, next: &Seen, now_us: i64) -> Option<Judgement> {
+        let (cap_us, _) = cap(judge).filter(|_| self.phase == Phase::Idle && !next.counts)?;
+        let (_, run) = self.silent_runs(judge).find(|(_, run)| {
+            let reading = |at: Option<&usize>| at.and_then(|at| self.readings.get(*at));
+            reading(run.first()).zip(reading(run.last())).is_some_and(|(first, last)| {
+                last.device == next.device
+                    && last.at_us < next.at_us
+                    && next.at_us - first.at_us >= cap_us
+            })
+        })?;
+        self.fire_on(judge, &run, now_us)
+    }
+
     /// What the readings that came after a time of the log say alone. Where they may do so by lasting, it
     /// waits for that.
     pub fn fires_since(&mut self, judge: &Judge, since_us: i64, now_us: i64) -> Option<Judgement> {

@@ -117,6 +117,12 @@ impl Conditions {
                 .retain(|it| moment(it) != moment(look.seen) || (it.counts && look.seen.counts));
         }
         let due_us = watch.due_us;
+        if self.kept.signs.is_enabled
+            && let Some(said) = watch.fire_if_lasted(judge, look.seen, sight.now_us)
+            && !matches!(said, Judgement::Fire { event_us, .. } if self.is_reported(key, judge, event_us))
+        {
+            self.say(key, judge, said, sight, out);
+        }
         let was_there = look.seen.counts.then(|| self.presence(judge, sight)).flatten();
         let said = match &was_there {
             Some(there) => {

@@ -72,10 +72,35 @@ def test_an_alarm_with_a_small_flaw_opens_a_doubtful_case(site, device, flaw, ki
     assert (case["result"], case["kind"]) == ("case", kind) and case["doubt"]
 
 
-@pytest.mark.parametrize("word", ["off", "No", "false"])
-def test_a_replay_that_says_no_is_live(site, device, word):
-    post(site, [event(device, attributes={"replay": word})])
+@pytest.mark.parametrize("attributes", [{"replay": "off"}, {"replay": "No"}, {"hearth.self_test": "false"}])
+def test_a_mark_that_says_no_hides_nothing(site, device, attributes):
+    post(site, [event(device, attributes=attributes)])
     assert case_of(site, device)["kind"] == "sos"
+
+
+def test_words_for_no_and_names_of_other_things_do_not_ring(site, device):
+    post(site, [event(device, "smoke", value="未报警"), event(device, "fall", value="no_fall"),
+                event(device, value="released"), event(device, "alarm_volume", value=3),
+                event(device, "smoke", value=0.02, unit="dB/m")])
+    assert [it["severity"] for it in results(site, f"a.dwelling_id = 'w{device[1:]}' OR device_id IS NULL")
+            if it["severity"] != "minor"] == []
+
+
+@pytest.mark.parametrize(("kind", "value", "danger"), [
+    ("smoke", 1, "smoke"), ("gas", 15, "gas_leak"), ("co", 250, "carbon_monoxide")])
+def test_a_reading_that_lasted_and_ended_within_a_backlog_opens_its_case(site, device, kind, value, danger):
+    post(site, [event(device, kind, HOUR, value=value), event(device, kind, HOUR // 6, value=0)])
+    assert site.sql(f"SELECT kind, condition FROM alert WHERE dwelling_id = 'w{device[1:]}'") == [
+        {"kind": danger, "condition": "cleared"}]
+
+
+def test_an_unread_field_that_reports_a_danger_rings(site, device):
+    source = {"name": "telecom", "settings": {"profile": "ctwing"}}
+    secret = json.loads(site.get("/v1/rpc/Sources/Set", token_of(site.owner), source)[1])["secret"]
+    message = {"deviceId": device, "messageType": "dataReport", "payload": {"紧急呼叫": 1}}
+    assert site.get(f"/v1/sources/telecom?token={secret}", None, message)[0] == 200
+    case = case_of(site, device)
+    assert (case["result"], case["severity"]) == ("fault", "critical")
 
 
 def test_append_tells_a_missing_value_from_zero(site, device):
@@ -117,7 +142,8 @@ def test_another_regions_gateway_opens_a_doubtful_case_and_a_stranger_nothing(si
 
 @pytest.mark.parametrize(("flaw", "severity"), [
     ({"kind": "panic"}, "critical"), ({"kind": "gas", "value": "ALARM"}, "critical"),
-    ({"kind": "button"}, "critical"), ({"kind": "gas", "value": -1}, "minor"),
+    ({"kind": "button"}, "critical"), ({"kind": "carbon_monoxide", "value": 600}, "critical"),
+    ({"kind": "gas", "value": -1}, "minor"),
 ])
 def test_what_may_be_an_alarm_and_cannot_be_read_is_a_fault(site, device, flaw, severity):
     post(site, [event(device, "battery", value=-1), event(device, "gas", value=0, seq=-1)])
@@ -150,14 +176,15 @@ def disturb(site, luck, device):
     if silenced is not None:
         Api(site)("Alerts/BeginSilence", scope="device", key=device, kinds=silenced, mode="maintenance", for_s=3_600,
                   reason="work")
-    alarm = event(device, kind, luck.choice([0, 0, 2, 8, 70]) * HOUR)
+    hours = luck.choice([0, 0, 0, 2, 8, 70])
+    alarm = event(device, kind, hours * HOUR)
     alarm |= luck.choice([{}, {}, {"rssi": -70}, {"value": True}, {"kind": kind.upper()}])
     backlog = [event(device, "heartbeat", ago_us=HOUR)] * luck.randrange(2)
     for _ in range(luck.randint(1, 2)):
         node = luck.choice([at for at, it in enumerate(site.nodes) if it.process.poll() is None])
         until(lambda node=node: post(site, [alarm, *backlog], node=node) == 200, "it is taken", WITHIN_S,
               ignoring=OSError)
-    return {"event_id": alarm["event_id"], "result": "held" if silenced else "case"}
+    return {"event_id": alarm["event_id"], "result": "held" if silenced and not hours else "case"}
 
 
 def restore(site, folder):

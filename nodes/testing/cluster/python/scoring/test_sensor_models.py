@@ -217,17 +217,18 @@ def test_real_falls_from_another_watch_open_cases(site):
     add_homes(site, [*keys, "last-watch"], "wear")
     add_homes(site, ["wrist-on-a-door"], "door")
     fall = next(each for each in recordings if each.is_fall)
-    weightless = []
+    # No model reads the samples of a door.
+    faults = [("wrist-on-a-door", "device_fault", "rules")]
     for key, recording in [("wrist-on-a-door", fall), *zip(keys, recordings, strict=True), ("last-watch", fall)]:
         samples = wrist_recordings.another_watch(recording, rng).at(np.arange(0, 45, 0.04))
         send(site, [packet(key, now_us() - 50 * SECOND, (samples * wrist_network.GRAVITY).round(3))])
         # A recording that ends in a jump stays there for 30 s, as only a broken watch does.
         if np.linalg.norm(samples[-1]) * wrist_network.GRAVITY < 3:
-            weightless.append((key, "device_fault", "rules"))
+            faults.append((key, "device_fault", "rules"))
     wait_scored(site, "fall_detect", "last-watch")
     opened = cases(site, "wrist-")
-    assert sorted(it for it in opened if it[1] == "device_fault") == sorted(weightless)
-    opened = [it for it in opened if it not in weightless]
+    assert sorted(it for it in opened if it[1] == "device_fault") == sorted(faults)
+    opened = [it for it in opened if it not in faults]
     found = np.array([(key, "fall", "fall_detect") in opened for key in keys])
     fell = np.array([each.is_fall for each in recordings])
     assert set(opened) <= {(key, "fall", "fall_detect") for key in keys} and len(opened) == found.sum()
