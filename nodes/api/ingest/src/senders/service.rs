@@ -62,6 +62,8 @@ async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourc
         }
         Err(_) => Settings::default(),
     };
+    let (consent, topics_before) =
+        (Consent::new(ask_first, accept_uncovered), settings.topics.clone());
     settings.change(given.unwrap_or_default(), secret).map_err(Status::invalid_argument)?;
     settings.complete(api, &name).map_err(Status::invalid_argument)?;
     let mut response = SetSourceResponse::default();
@@ -77,10 +79,17 @@ async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourc
     if let Transport::Http(endpoint) = transport {
         response.path = endpoint.path(&name);
     }
+    // Nobody knows which devices publish to a topic, so dropping one may cost whatever the source delivers.
+    if topics_before.iter().any(|it| !settings.topics.contains(it)) {
+        let removal =
+            Reviewed::new(api, Command::SetSender { name: name.clone(), sealed: None }, consent)?;
+        if removal.must_ask() {
+            return Ok(SetSourceResponse { uncovered: removal.uncovered(), ..response });
+        }
+    }
     let vault = unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
     let sealed = settings.seal(&vault).map_err(Status::internal)?;
-    response.uncovered =
-        commit(api, name, Some(sealed), Consent::new(ask_first, accept_uncovered)).await?;
+    response.uncovered = commit(api, name, Some(sealed), consent).await?;
     Ok(response)
 }
 

@@ -23,7 +23,7 @@ pub(super) struct Settings {
     properties: Vec<String>,
     transport: String,
     address: String,
-    topics: Vec<String>,
+    pub(super) topics: Vec<String>,
     /// An MQTT session keeps its subscriptions until they are ended.
     former_topics: Vec<String>,
     options: Vec<String>,

@@ -45,20 +45,22 @@ def test_a_gateway_loses_only_the_events_of_other_regions(owner):
     gateway = owner.account("hall", f"gateway@{EAST}", program=True)
 
     def batch(own):
-        return [sos("d03"), sos(own), {**sos("new"), "kind": "door"}, sos("new")]
+        return [{**sos("d03"), "kind": "door"}, sos(own), {**sos("new"), "kind": "door"}, sos("new")]
 
     assert rejected(gateway("Events/Append", events=batch("d00"))) == [0, 2]
     assert rejected(gateway("Events/Stream", events=batch("d01"))[0]) == [0, 2]
     posted = gateway.http("POST /v1/events", "\n".join(map(json.dumps, batch("d02"))))[0]
     assert [each["position"] for each in posted["rejected"]] == [0, 2]
-    # An alarm with a wrong envelope, or in a refused body, is rescued only in the gateway's own region.
-    assert gateway("Events/Append", events=[{**sos(each), "event_id": ""} for each in ("d00", "d04")]).accepted == 1
-    assert "taken" not in str(gateway.http("POST /v1/events", json.dumps(sos("d05")) + "\nrubbish", status=400)[0])
+    # Another region's alarm is taken as doubtful, also with a wrong envelope or in a refused body.
+    assert gateway("Events/Append", events=[{**sos(each), "event_id": ""} for each in ("d00", "d04")]).accepted == 2
+    assert "taken" in str(gateway.http("POST /v1/events", json.dumps(sos("d05")) + "\nrubbish", status=400)[0])
     stored = owner.secure.sql("SELECT DISTINCT device_id FROM sensor_event ORDER BY 1")
-    assert [each["device_id"] for each in stored] == ["d00", "d01", "d02", "new"]
-    assert {case.dwelling_id for case in owner("Alerts/List").alerts if case.region} == {"w00", "w01", "w02"}
+    assert [each["device_id"] for each in stored] == ["d00", "d01", "d02", "d04", "d05", "new"]
+    cases = {case.dwelling_id: case.doubt for case in owner("Alerts/List").alerts if case.region}
+    assert {home: "another region" in doubt for home, doubt in cases.items()} == {
+        "w00": False, "w01": False, "w02": False, "w04": True, "w05": True}
     assert "refused" in [entry.action for entry in owner("Access/ReadAccessLog", name="hall").entries]
-    until(lambda: "d03" in str(owner("Feeds/DeadLetters")), "the rejected alarm is a dead letter", 20)
+    until(lambda: "d03" in str(owner("Feeds/DeadLetters")), "the rejected event is a dead letter", 20)
 
 
 def test_a_row_must_lie_in_the_region_before_and_after(owner, clinic):

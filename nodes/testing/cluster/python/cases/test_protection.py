@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import socket
 import subprocess
 
 import grpc
@@ -204,6 +205,17 @@ def test_a_source_takes_the_dangers_of_its_mapping_with_it(site, api):
     assert warned_of(site) == {"gas_leak", "smoke"}
     site.done(*add)
     assert not warned_of(site)
+
+
+def test_a_source_drops_a_topic_only_after_a_yes(site):
+    with socket.create_server(("127.0.0.1", 0)) as broker:
+        site.done("source", "add", "bridge", "--profile", "zigbee2mqtt",
+                  "--mqtt", f"127.0.0.1:{broker.getsockname()[1]}")
+        site.done("source", "update", "bridge", "--topic", "zigbee2mqtt/#", "--topic", "other/#")
+        refused = site.run("source", "update", "bridge", "--topic", "other/#")
+        assert refused.returncode == 3 and "smoke" in refused.stderr
+        site.done("source", "update", "bridge", "--topic", "other/#", "--yes")
+        assert not warned_of(site)
 
 
 def test_a_channel_is_lost_only_for_those_whom_no_other_reaches(site, api):

@@ -386,6 +386,8 @@ def test_a_home_is_silenced_for_a_test(desk, cases):
     desk.fill("按居民查找", NAME)
     desk.click(ADDRESS)
     desk.fill("用途", "测试")
+    desk.see("要静默险情，请选择它的类型")
+    desk.fill("预警类型", "紧急呼叫")
     desk.fill("原因", "年度检测")
     desk.click("开始静默")
     desk.see("住房 w00", "年度检测", css="tbody")

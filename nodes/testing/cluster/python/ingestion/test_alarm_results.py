@@ -95,7 +95,7 @@ def test_a_reading_that_lasted_and_ended_within_a_backlog_opens_its_case(site, d
 
 
 def test_an_unread_field_that_reports_a_danger_rings(site, device):
-    source = {"name": "telecom", "settings": {"profile": "ctwing"}}
+    source = {"name": "telecom", "settings": {"profile": "ctwing", "properties": ["g=gas.alarm"]}}
     secret = json.loads(site.get("/v1/rpc/Sources/Set", token_of(site.owner), source)[1])["secret"]
     message = {"deviceId": device, "messageType": "dataReport", "payload": {"紧急呼叫": 1}}
     assert site.get(f"/v1/sources/telecom?token={secret}", None, message)[0] == 200
