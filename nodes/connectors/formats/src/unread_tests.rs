@@ -19,7 +19,8 @@ fn profile(name: &str, properties: &[&str]) -> Mapping {
     Mapping::of_source(text(name).unwrap(), name, &properties, &Kinds::default()).unwrap()
 }
 
-/// Each event with its value or its fault's fields, and `refused` for each dead letter.
+/// Each event with its value or its fault's fields, and `refused` for each dead letter. `?` marks a doubt, which
+/// makes a fault ring.
 fn read(mapping: &Mapping, topic: &str, message: &str) -> String {
     let receipt = Receipt { at_us: 1, register: Some(&ByName), ..Receipt::default() };
     let all = mapping.message(topic, message, receipt).unwrap().into_iter().map(|outcome| {
@@ -37,22 +38,22 @@ fn an_alarm_field_that_is_not_read_is_a_fault_and_not_understood() {
     let zigbee = profile("zigbee2mqtt", &[]);
     for (message, field) in [
         (r#"{"gas_value":40,"linkquality":9}"#, "gas_value"),
-        (r#"{"kitchenSmokeAlarm3":true}"#, "kitchenSmokeAlarm3"),
-        (r#"{"fire":{"state":"ON"}}"#, "fire/state = ON"),
-        (r#"{"smoke_state":"fire"}"#, "smoke_state = fire"),
-        (r#"{"event":"sos"}"#, "event = sos"),
-        (r#"{"烟雾报警":1}"#, "烟雾报警"),
+        (r#"{"kitchenSmokeAlarm3":true}"#, "kitchenSmokeAlarm3?"),
+        (r#"{"fire":{"state":"ON"}}"#, "fire/state = ON?"),
+        (r#"{"smoke_state":"fire"}"#, "smoke_state = fire?"),
+        (r#"{"event":"sos"}"#, "event = sos?"),
+        (r#"{"烟雾报警":1}"#, "烟雾报警?"),
         (r#"{"alarm":true}"#, "alarm"),
     ] {
         assert_eq!(read(&zigbee, "z/d", message), format!("d fault.alarm {field}; refused"));
     }
     let found = read(&zigbee, "z/d", r#"{"smoke":false,"smoke_alarm_3":true}"#);
-    assert_eq!(found, "d smoke 0; d fault.alarm smoke_alarm_3; refused");
+    assert_eq!(found, "d smoke 0; d fault.alarm smoke_alarm_3?; refused");
     let found = read(&profile("esphome", &[]), "d/binary_sensor/panic_button/state", "ON");
-    assert_eq!(found, "d fault.alarm d/binary_sensor/panic_button/state = ON; refused");
+    assert_eq!(found, "d fault.alarm d/binary_sensor/panic_button/state = ON?; refused");
     let list = r#"{"msg":[{"at":1,"ds_id":"v","value":50,"dev_id":1},{"at":1,"ds_id":"sos","value":1,"dev_id":2}]}"#;
     let found = read(&profile("onenet", &["v=battery"]), "", list);
-    assert_eq!(found, "1 battery 50; 2 fault.alarm msg/1/value = sos; refused");
+    assert_eq!(found, "1 battery 50; 2 fault.alarm msg/1/value = sos?; refused");
 }
 
 #[test]

@@ -37,6 +37,8 @@ async fn a_home_is_silenced_looked_at_and_heard_again() {
         "d1",
         "--minutes",
         "30",
+        "--kinds",
+        "gas_leak",
         "--why",
         "new detector",
         "--actor",
