@@ -100,9 +100,9 @@ def test_changes_run_first_and_what_is_cut_off_is_resumed(run):
     done, changed = "nodes/testing/cluster/python/backups/test_backups.py", "nodes/backups/src/a.rs"
     slow = {"Makefile": f"{PASSING}test-python: ; @echo finished: {done}; sleep 600", changed: ""}
     cut = run("check.py", "target/logs --minutes 0.2", slow)
-    assert cut.returncode == 0 and "deferred: backups python: test_drills " in cut.stdout
+    assert cut.returncode == 0 and "deferred: backups python: test_after_a_loss test_drills " in cut.stdout
     resumed = run("check.py", "target/logs --all", {"Makefile": ".DEFAULT: ; @echo ran $@ $(FILES)"}).stdout
-    assert re.search("ran .*", resumed)[0].startswith(f"ran test-python {Path(done).with_name('test_drills.py')}")
+    assert re.search("ran .*", resumed)[0].startswith(f"ran test-python {Path(done).with_name('test_after_a_loss.py')}")
     assert "ran upgrade" in resumed and "ran " not in run("check.py", "target/logs --all", {}).stdout
 
 
