@@ -10,7 +10,7 @@ use schema::Event;
 use schema::event::REPLAY;
 use schema::table::{Cell, ColumnType};
 use sha2::{Digest as _, Sha256};
-use tonic::Status;
+use tonic::{Code, Status};
 use warehouse::{Error, read_column};
 
 use super::{Analyst, EVENT_TABLE, Progress};
@@ -34,31 +34,57 @@ const COLUMNS: [(&str, ColumnType); 10] = [
 ];
 const USAGE: &str = "send device_id, ts, and either kind and value or a column for each kind";
 
+/// Stops at the first fault. Of the rows from there on, only the alarms are taken.
 pub(super) async fn load(
     analyst: &Analyst,
     batches: &mut FlightRecordBatchStream,
     progress: &mut Progress,
 ) -> Result<(), Status> {
-    let mut ids = Ids::default();
+    let (mut ids, mut refusal, mut alarms) = (Ids::default(), None, 0);
     while let Some(batch) = batches.try_next().await?.map(super::without_index) {
-        let step = (EVENTS_AT_ONCE / kind_columns(&batch)?.len().max(1)).max(1);
+        refusal = refusal.or_else(|| check_layout(&batch).err().map(Status::from));
+        let step = (EVENTS_AT_ONCE / kind_columns(&batch).count().max(1)).max(1);
         for from in (0..batch.num_rows()).step_by(step) {
             let (part, first) =
                 (batch.slice(from, step.min(batch.num_rows() - from)), progress.rows);
+            let mut fault = None;
             let (rows, events): (Vec<usize>, Vec<Event>) =
-                events_of(&part, &mut ids)?.into_iter().unzip();
-            let ingested = analyst.live.ingest_events(events).await?;
-            progress.add(&ingested, first + part.num_rows(), |at| first + rows[at])?;
+                events_of(&part, &mut ids, &mut fault).into_iter().unzip();
+            refusal = refusal.or(fault.map(Status::from));
+            if refusal.is_some() {
+                alarms += analyst.live.ingest_alarms(events).await?;
+                continue;
+            }
+            refusal = match analyst.live.ingest_events(events).await {
+                Ok(done) => {
+                    progress.add(&done, first + part.num_rows(), |at| first + rows[at]).err()
+                }
+                Err(status) if status.code() == Code::InvalidArgument => Some(status),
+                Err(status) => return Err(status),
+            };
         }
     }
-    Ok(())
+    match refusal {
+        Some(status) if alarms > 0 => {
+            let text =
+                format!("{}; of the other rows, only the alarms were taken", status.message());
+            Err(Status::new(status.code(), text))
+        }
+        Some(status) => Err(status),
+        None => Ok(()),
+    }
 }
 
-/// The columns that are named after a kind. Refuses a batch that has neither form.
-fn kind_columns(batch: &RecordBatch) -> Result<Vec<(&str, &ArrayRef)>, Error> {
+/// The columns that are named after a kind.
+fn kind_columns(batch: &RecordBatch) -> impl Iterator<Item = (&str, &ArrayRef)> {
     let names = batch.schema_ref().fields().iter().map(|it| it.name().as_str());
-    let is_own = |name: &str| COLUMNS.iter().any(|it| it.0 == name);
-    let kinds: Vec<_> = names.clone().zip(batch.columns()).filter(|it| !is_own(it.0)).collect();
+    names.zip(batch.columns()).filter(|(name, _)| COLUMNS.iter().all(|it| it.0 != *name))
+}
+
+/// Refuses a batch that has neither form.
+fn check_layout(batch: &RecordBatch) -> Result<(), Error> {
+    let names = batch.schema_ref().fields().iter().map(|it| it.name().as_str());
+    let kinds: Vec<_> = kind_columns(batch).collect();
     let has = |name: &str| batch.column_by_name(name).is_some();
     let is_recorded = |name: &str| {
         schema::civil::table(EVENT_TABLE).is_some_and(|table| table.position(name).is_some())
@@ -75,7 +101,8 @@ fn kind_columns(batch: &RecordBatch) -> Result<Vec<(&str, &ArrayRef)>, Error> {
     } else if kinds.is_empty() && !has("kind") {
         format!("column kind is missing: {USAGE}")
     } else {
-        return Ok(kinds);
+        let kind_of = |name: &str| COLUMNS.iter().find(|it| it.0 == name).map(|it| it.1);
+        return warehouse::exact::check_load(EVENT_TABLE, batch, kind_of);
     };
     Err(Error::Invalid(format!("{EVENT_TABLE}: {problem}")))
 }
@@ -86,20 +113,26 @@ fn cells_of(name: &str, kind: ColumnType, array: &ArrayRef) -> Result<Vec<Cell>,
         .map_err(|reason| Error::Invalid(format!("column {EVENT_TABLE}.{name}: {reason}")))
 }
 
-/// Each with the position of its row. What is missing is left for the check of events to name.
-fn events_of(batch: &RecordBatch, ids: &mut Ids) -> Result<Vec<(usize, Event)>, Error> {
-    let mut columns = Vec::new();
-    for (name, kind) in COLUMNS {
-        let cells = batch.column_by_name(name).map(|array| cells_of(name, kind, array));
-        columns.push(cells.transpose()?.unwrap_or_default().into_iter());
-    }
-    let mut kinds = Vec::new();
-    for (name, array) in kind_columns(batch)? {
-        kinds.push((name, cells_of(name, ColumnType::Real, array)?));
-    }
+/// Each with the position of its row. What is missing is left for the check of events to name. A column that cannot be
+/// read counts as missing, and `fault` gets the first such error.
+fn events_of(batch: &RecordBatch, ids: &mut Ids, fault: &mut Option<Error>) -> Vec<(usize, Event)> {
+    let mut read = |name: &str, kind, array: &ArrayRef| {
+        cells_of(name, kind, array).unwrap_or_else(|error| {
+            fault.get_or_insert(error);
+            vec![Cell::Null; array.len()]
+        })
+    };
+    let mut columns = COLUMNS.map(|(name, kind)| {
+        let cells = batch.column_by_name(name).map(|array| read(name, kind, array));
+        cells.unwrap_or_default().into_iter()
+    });
+    let kinds = kind_columns(batch).filter(|_| batch.column_by_name("kind").is_none());
+    let kinds: Vec<_> =
+        kinds.map(|(name, array)| (name, read(name, ColumnType::Real, array))).collect();
     let mut events = Vec::new();
     for row in 0..batch.num_rows() {
-        let event = event_of(std::array::from_fn(|at| columns[at].next().unwrap_or(Cell::Null)))?;
+        let cells = std::array::from_fn(|at| columns[at].next().unwrap_or(Cell::Null));
+        let event = event_of(cells, fault);
         for (kind, cells) in &kinds {
             let Some(value) = cells[row].as_number() else { continue };
             let mut field = Event { kind: (*kind).to_owned(), value, ..event.clone() };
@@ -112,16 +145,19 @@ fn events_of(batch: &RecordBatch, ids: &mut Ids) -> Result<Vec<(usize, Event)>, 
             events.push((row, ids.complete(event)));
         }
     }
-    Ok(events)
+    events
 }
 
-fn event_of(cells: [Cell; COLUMNS.len()]) -> Result<Event, Error> {
+fn event_of(cells: [Cell; COLUMNS.len()], fault: &mut Option<Error>) -> Event {
     let [device_id, ts, kind, value, unit, source, event_id, boot_id, seq, replay] = cells;
     let text = |cell| if let Cell::Text(text) = cell { text } else { String::new() };
     let whole = |cell| if let Cell::Int(it) | Cell::Time(it) = cell { it } else { 0 };
-    let boot_id = u32::try_from(whole(boot_id));
+    let boot_id = u32::try_from(whole(boot_id)).unwrap_or_else(|_| {
+        fault.get_or_insert(Error::Invalid("boot_id has 32 bits without a sign".into()));
+        0
+    });
     let is_replay = replay == Cell::Bool(true);
-    Ok(Event {
+    Event {
         device_id: text(device_id),
         event_time_us: whole(ts),
         kind: text(kind),
@@ -129,13 +165,12 @@ fn event_of(cells: [Cell; COLUMNS.len()]) -> Result<Event, Error> {
         unit: text(unit),
         source: if source == Cell::Null { SOURCE.to_owned() } else { text(source) },
         event_id: text(event_id),
-        boot_id: boot_id
-            .map_err(|_| Error::Invalid("boot_id has 32 bits without a sign".into()))?,
+        boot_id,
         // SQL shows it with a sign.
         seq: whole(seq) as u64,
         attributes: is_replay.then(|| (REPLAY.to_owned(), "1".to_owned())).into_iter().collect(),
         ..Event::default()
-    })
+    }
 }
 
 /// Makes ids from contents, so that a load which is sent again adds nothing, and equal rows of one load all count.

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
 use std::path::PathBuf;
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 /// Bytes from which on nothing gathers any longer.
@@ -32,7 +33,12 @@ struct Limits {
 }
 
 /// What waits in memory at most.
-pub(crate) const MEMORY_BYTES: usize = 256 << 20;
+const MEMORY_BYTES: usize = 256 << 20;
+/// The same on this machine. A node that catches up holds it thrice: waiting, in a transaction and in the SQL process.
+pub(crate) static MEMORY_SHARE: LazyLock<usize> = LazyLock::new(|| {
+    let limit = metrics::process::memory().map_or(u64::MAX, |it| it.limit);
+    (limit / 16).min(MEMORY_BYTES as u64) as usize
+});
 const LIMITS: Limits = Limits { memory: MEMORY_BYTES, disk: 4 << 30, file: 64 << 20 };
 
 /// A warehouse that takes nothing for so long while rows wait is stuck.
@@ -168,7 +174,7 @@ impl Held {
 
 impl Backlog {
     pub(crate) fn new(dir: PathBuf) -> Self {
-        Self::limited(dir, LIMITS)
+        Self::limited(dir, Limits { memory: *MEMORY_SHARE, ..LIMITS })
     }
 
     fn limited(dir: PathBuf, limits: Limits) -> Self {

@@ -1,5 +1,6 @@
 //! The rows of one transaction of the warehouse: how many it takes, and how long the next ones gather.
 
+use crate::backlog::MEMORY_SHARE;
 use schema::table::Table;
 use schema::{Change, EncodedRows, EventColumns};
 use std::collections::BTreeMap;
@@ -15,8 +16,6 @@ const ROWS_PER_TRANSACTION: usize = 100_000;
 const ROWS_IN_BULK: usize = 240_000;
 /// So many of them have to be there for a bulk to begin.
 const ROWS_FOR_BULK: usize = 200_000;
-/// What the rows of a transaction take in memory, but for its last entry: as much as the backlog keeps there.
-const BYTES_PER_TRANSACTION: usize = crate::backlog::MEMORY_BYTES;
 /// Entries taken from the queue for one transaction.
 const ENTRIES_PER_TRANSACTION: usize = 2_048;
 /// Between the beginnings of two transactions, as long as nobody waits for the second.
@@ -96,7 +95,7 @@ impl Batch {
         };
         // A history begins with what stands there by its own entry, not by a later one.
         has_enough
-            || self.bytes >= BYTES_PER_TRANSACTION
+            || self.bytes >= *MEMORY_SHARE
             || !self.histories.is_empty()
             || !self.erasures.is_empty()
             || !self.sweeps.is_empty()
@@ -109,7 +108,7 @@ impl Batch {
             return;
         }
         let bytes_with = |rows: usize| self.bytes * rows / self.rows_of_largest().max(1);
-        self.is_bulk = bytes_with(ROWS_IN_BULK) <= BYTES_PER_TRANSACTION
+        self.is_bulk = bytes_with(ROWS_IN_BULK) <= *MEMORY_SHARE
             && unwritten() >= bytes_with(ROWS_FOR_BULK) as u64;
     }
 

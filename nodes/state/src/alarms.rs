@@ -21,8 +21,6 @@ const FLOOD_PAUSE_US: i64 = 10 * MINUTE_US;
 /// Sources that are counted apart. Further ones share the name [`OTHER_SOURCES`].
 const SOURCES_MAX: usize = 256;
 const OTHER_SOURCES: &str = "*";
-/// The escalation level that is notified at once of a fault that may stand for a danger.
-const CENTRE: u32 = 3;
 /// How far a device's clock may lag behind before its alarm counts as older than a silence.
 const SKEW_US: i64 = 5 * MINUTE_US;
 /// As `held_by`: everybody is recorded as away, so that stillness is expected.
@@ -63,7 +61,7 @@ impl AlarmCounters {
 
     /// Counts a doubtful alarm that needs a new case. If it is part of a flood, returns the source to file it under.
     fn flooding(&mut self, source: &str, is_vague: bool, now_us: i64) -> Option<String> {
-        let is_over = |run: &Run| (now_us - run.last_us).abs() > FLOOD_PAUSE_US;
+        let is_over = |run: &Run| now_us - run.last_us > FLOOD_PAUSE_US;
         let mut key = (source.to_owned(), is_vague);
         if self.doubtful.len() >= SOURCES_MAX && !self.doubtful.contains_key(&key) {
             let running = self.doubtful.iter().filter(|(_, run)| !is_over(run));
@@ -293,7 +291,7 @@ impl Fault<'_> {
         let usual = plan.grades.fault;
         let what = What::Fire {
             severity: if self.is_urgent { Severity::Critical } else { usual.severity },
-            level: if self.is_urgent { CENTRE } else { usual.level },
+            level: if self.is_urgent { rules::CENTRE } else { usual.level },
             event_us: 0,
             evidence: vec![self.id.to_owned()],
             devices: self.device.into_iter().collect(),

@@ -13,6 +13,7 @@ pub(crate) fn apply(state: &mut State, at: At) {
     let mut verdicts = Vec::new();
     rules::set_back(&mut state.monitor.conditions, back, &mut verdicts);
     state.take_findings(at, verdicts);
+    state.access.set_back(back);
     state.saved.reschedule(at);
     state.desk.alarms.end_floods();
     state.desk.tasks.review_anew();

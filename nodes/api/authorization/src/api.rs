@@ -17,6 +17,8 @@ pub struct Api {
     pub is_open: bool,
     /// Set once all handlers exist, before a port opens.
     pub reviewer: OnceLock<Weak<dyn crate::protection::Reviewer>>,
+    /// Held from a change's last review until it is applied, since two that are harmless alone may uncover a danger.
+    pub reviewed_change: tokio::sync::Mutex<()>,
 }
 
 impl Api {

@@ -86,6 +86,12 @@ impl Reviewed {
     /// Returns when this node has applied the command.
     pub async fn commit(&self, api: &Api) -> Result<(u64, Reply), Status> {
         self.require_consent()?;
+        // An undo is dear to review, and waits for other imports by itself.
+        let is_undo = matches!(self.command, Command::StepImport(_));
+        let _turn = if is_undo { None } else { Some(api.reviewed_change.lock().await) };
+        if self.consent != Consent::Given && !is_undo {
+            Self::new(api, self.command.clone(), Consent::Missing)?;
+        }
         // The leader may not have noted a cover that is a moment old. A failure must not keep a model from stopping.
         let note = state::protection::note(&api.replica.machine().read(), self.lost.clone());
         if let Some(note) = note

@@ -76,6 +76,8 @@ pub(super) fn faults(
     let events = outcomes.iter().flatten();
     let events: BTreeMap<_, _> =
         events.map(|it| ((&it.device_id, &it.kind, it.value > 0.0), it)).collect();
+    // Beside good events, nothing else would report a field whose device is not known.
+    let unknown = events.values().next().map(|it| format!("unknown@{}", it.source));
     let mut urgent = HashSet::new();
     let unread = fields.iter().filter_map(|field| {
         let device = device_at(blocks, row, &field.path);
@@ -85,6 +87,7 @@ pub(super) fn faults(
         if own.any(|it| field.is_explained_by(it)) {
             return None;
         }
+        let device = device.or_else(|| unknown.clone());
         urgent.extend(device.clone().filter(|_| field.is_urgent()));
         Some((device, describe(&field.path, name, spot)))
     });
@@ -92,7 +95,7 @@ pub(super) fn faults(
     let refusal = first.refusal(row, spot, reason(unread.iter().map(|it| it.1.as_str())));
     let mut by_device: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (device, field) in unread.iter().chain(coverage.unreadable.iter().take(FIELDS_MAX)) {
-        if let Some(device) = device {
+        if let Some(device) = device.as_ref().or(unknown.as_ref()) {
             by_device.entry(device).or_default().push(field);
         }
     }

@@ -67,6 +67,13 @@ impl Emergencies {
         Ok(self.count)
     }
 
+    pub(crate) fn set_back(&mut self, back: schema::calendar::SetBack) {
+        for (key, (mut until_us, reason)) in std::mem::take(&mut self.glasses) {
+            back.shift(&mut until_us);
+            self.glasses.insert(key, (until_us, reason));
+        }
+    }
+
     pub(crate) fn get(&self, number: u64) -> Result<&Emergency, Refusal> {
         let found = self.waiting.get(&number).map(Arc::as_ref);
         found.map_or_else(|| missing(format!("no emergency {number} waits to be looked at")), Ok)

@@ -5,6 +5,7 @@ use crate::network::place;
 use crate::settings::Settings;
 use core::net::IpAddr;
 use imbl::{OrdMap, OrdSet};
+use schema::calendar::SetBack;
 use serde::{Deserialize, Serialize};
 
 /// Past this the oldest are forgotten.
@@ -58,6 +59,16 @@ impl Failures {
         }
     }
 
+    pub(crate) fn set_back(&mut self, back: SetBack) {
+        for (mut at_us, name, from) in std::mem::take(&mut self.by_time) {
+            back.shift(&mut at_us);
+            if let Some(failed) = self.known.get_mut(&(name.clone(), from)) {
+                failed.last_us = at_us;
+            }
+            self.by_time.insert((at_us, name, from));
+        }
+    }
+
     fn forget(&mut self, key: &(String, IpAddr)) {
         if let Some(failed) = self.known.remove(key) {
             self.by_time.remove(&(failed.last_us, key.0.clone(), key.1));
@@ -93,6 +104,17 @@ mod tests {
         let strict = Settings::of_preset("dengbao-3").unwrap();
         assert_eq!(failures.wait(&strict, "wang", from), Some((18, 1_800 * SECOND)));
         failures.clear_all("wang");
+        assert_eq!(failures, Failures::default());
+    }
+
+    #[test]
+    fn a_wait_keeps_its_length_when_the_log_is_set_back() {
+        let (mut failures, from, ahead_us) =
+            (Failures::default(), address("10.0.0.7"), 86_400 * SECOND);
+        (0..7).for_each(|_| failures.add("wang", from, ahead_us));
+        failures.set_back(SetBack { from_us: ahead_us + SECOND, to_us: 10 * SECOND });
+        assert_eq!(failures.wait(&Settings::default(), "wang", from), Some((7, 13 * SECOND)));
+        failures.clear("wang", from);
         assert_eq!(failures, Failures::default());
     }
 

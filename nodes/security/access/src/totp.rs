@@ -98,6 +98,17 @@ impl Access {
         Ok(period.is_some())
     }
 
+    /// Waits after wrong passwords and codes, and emergency access, keep the time that was left of them.
+    pub fn set_back(&mut self, back: schema::calendar::SetBack) {
+        self.failures.set_back(back);
+        self.emergencies.set_back(back);
+        for (name, mut known) in std::mem::take(&mut self.extension.authenticators) {
+            back.shift(&mut known.failed_us);
+            known.used_period = known.used_period.map(|it| it.min(back.to_us / PERIOD_US));
+            self.extension.authenticators.insert(name, known);
+        }
+    }
+
     pub(crate) fn forget_wrong_codes(&mut self, name: &str) {
         if let Some(known) = self.extension.authenticators.get_mut(name) {
             known.failures = 0;

@@ -30,7 +30,7 @@ const QUIET_US: i64 = 3 * DAY_US;
 /// remember all.
 const DEVICES_MAX: usize = 100_000;
 /// Who hears at once of an alarm that woke nobody.
-const CENTRE: u32 = 3;
+pub const CENTRE: u32 = 3;
 
 /// Whether an event says that it is from a recording.
 #[inline]

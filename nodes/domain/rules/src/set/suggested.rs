@@ -120,6 +120,20 @@ mod tests {
     }
 
     #[test]
+    fn an_earlier_suggestion_follows_the_program_unless_it_was_edited() {
+        let earlier = Rules { version: 7, ..Rules::earlier_suggestion() };
+        let edited = Rules { outings: Vec::new(), ..earlier.clone() };
+        let (at, kinds) = (schema::At { index: 1, term: 1, time_us: 1 }, schema::Kinds::default());
+        let after = [&earlier, &edited].map(|rules| {
+            let mut monitor = crate::Monitor::default();
+            monitor.push(at, crate::RulePush::new(rules, "li", ""), &kinds).unwrap();
+            monitor.follow_program(at, &kinds);
+            monitor.rules
+        });
+        assert_eq!(after, [Rules { version: 8, ..Rules::suggested() }, edited]);
+    }
+
+    #[test]
     fn an_outing_that_cannot_be_watched_is_refused_with_its_place() {
         let refused = |change: fn(&mut OutingRule)| {
             let mut rules = Rules::suggested();

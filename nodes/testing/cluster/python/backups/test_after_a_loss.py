@@ -2,10 +2,8 @@
 
 import json
 import shutil
-import threading
 import time
 import urllib.request
-from http.server import ThreadingHTTPServer
 from queue import Queue
 
 import pytest
@@ -13,7 +11,7 @@ from command_results import done
 from conftest import free_base_port, hearth
 from launcher import until
 from node import Node
-from notice_receivers import Receiver
+from notice_receivers import webhook_receiver
 from scheduled_backups import archived, backup
 
 CONFIG = """
@@ -39,11 +37,8 @@ verify_every_seconds = 0
 
 @pytest.fixture
 def receiver():
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
-        server.notices, server.status = Queue(), 500
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with webhook_receiver(500) as server:
         yield server
-        server.shutdown()
 
 
 @pytest.fixture

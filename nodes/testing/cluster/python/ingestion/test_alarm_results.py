@@ -3,21 +3,20 @@
 import itertools
 import json
 import os
-import queue
 import random
 import signal
-import threading
 import uuid
 from contextlib import ExitStack
-from http.server import ThreadingHTTPServer
 
+import pyarrow as pa
 import pytest
+from adbc_driver_flightsql.dbapi import Error, connect
 from api_client import EAST, Api, load_district
 from cities import Member
 from launcher import until
 from node import Node
-from notice_receivers import Receiver
-from secure_cluster import secure_cluster, token_of
+from notice_receivers import webhook_receiver
+from secure_cluster import TLS_ROOTS, secure_cluster, token_of
 from sensor_events import SECOND, WITHIN_S, now_us
 from shim import shifted_clock
 
@@ -125,6 +124,20 @@ def test_the_alarm_of_a_refused_request_is_taken_once(site, device, path, status
     assert not site.sql("SELECT 1 FROM sensor_event WHERE device_id = 'x'")
 
 
+@pytest.mark.parametrize("flaw", ["an earlier row", "a column's type", "the layout"])
+def test_a_flight_load_that_is_refused_has_its_alarm_taken(site, device, flaw):
+    rows = {"device_id": ["x"] * 5_000 + [device], "kind": ["door"] * 5_000 + ["sos"], "value": [1] * 5_001,
+            "ts": pa.array([now_us()] * 5_001, pa.timestamp("us", "UTC"))}
+    rows |= {"an earlier row": {"device_id": [""] * 5_000 + [device]}, "a column's type": {"seq": ["one"] * 5_001},
+             "the layout": {"rssi": [-70] * 5_001}}[flaw]
+    options = {"adbc.flight.sql.authorization_header": f"Bearer {token_of(site.owner)}", TLS_ROOTS: site.authority}
+    with (connect(f"grpc+tls://{site.cluster.flight[0]}", db_kwargs=options, autocommit=True) as db,
+          db.cursor() as cursor, pytest.raises(Error, match="only the alarms were taken")):
+        cursor.adbc_ingest("sensor_event", pa.table(rows), mode="append")
+    assert case_of(site, device)["kind"] == "sos"
+    assert not site.sql("SELECT 1 FROM sensor_event WHERE device_id = 'x'")
+
+
 def test_an_sos_in_a_backlog_opens_a_late_case(site, device):
     beats = [event(device, "heartbeat", ago_us=minutes * 60 * SECOND) for minutes in range(400, 0, -1)]
     post(site, [event(device, ago_us=7 * HOUR), *beats])
@@ -205,10 +218,7 @@ def test_every_alarm_has_one_result_and_a_notice_across_elections_clock_steps_an
     luck = random.Random(int(os.environ.get("HEARTH_SEED", "1")))
     set_ahead = shifted_clock(tmp_path, monkeypatch)
     (tmp_path / "webhook.key").write_text("a key that no receiver checks, of 32 bytes")
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as receiver, ExitStack() as stack:
-        receiver.notices, receiver.status = queue.Queue(), 200
-        threading.Thread(target=receiver.serve_forever, daemon=True).start()
-        stack.callback(receiver.shutdown)
+    with webhook_receiver() as receiver, ExitStack() as stack:
         webhook = "--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret", tmp_path / "webhook.key"
         with secure_cluster(tmp_path / "nodes", nodes=3, flags=("--bare", *webhook)) as secure:
             load_district(Api(secure), HOMES, 1)

@@ -98,3 +98,9 @@ def test_the_alarm_of_every_device_opens_its_case(devices, preview):
         if not (all(opens) if own else any(opens)):
             missed.append((model, kind, own or others))
     assert missed == []
+
+
+def test_the_register_decides_what_a_bare_number_and_a_click_are(preview):
+    assert preview("gas", {"gas": 45}) == preview("gas", {"gas": True}) == ({"gas_leak"}, [])
+    assert preview("sos", {"click": "single"}) == ({"sos"}, [])
+    assert not preview("water", {"gas": 4711.2})[0] | preview("sos", {"click": ""})[0] | preview("gas", {"gas": 2})[0]

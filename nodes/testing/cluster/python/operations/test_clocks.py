@@ -1,18 +1,15 @@
 """All clocks step ahead and come back, or the warehouse's disk hangs. Alarms go on, and `doctor` says what happened."""
 
 import json
-import queue
 import re
-import threading
 from contextlib import ExitStack, contextmanager
-from http.server import ThreadingHTTPServer
 
 import pytest
 from api_client import Api
 from cities import Member
 from launcher import until
 from node import Node
-from notice_receivers import Receiver
+from notice_receivers import webhook_receiver
 from secure_cluster import PASSWORD, authority_file, secure_cluster, token_of
 from sensor_events import SECOND, WITHIN_S, event, now_us, send, wait_scored
 from shim import DAY_S, shifted_clock
@@ -37,10 +34,7 @@ def running(folder, nodes):
     """A cluster with a webhook, deadlines of three seconds and a model, whose nodes can be restarted."""
     (folder / "webhook.key").write_text("a key that no receiver checks, of 32 bytes")
     (folder / "linkage.toml").write_text(LINKAGE)
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as receiver, ExitStack() as stack:
-        receiver.notices, receiver.status = queue.Queue(), 200
-        threading.Thread(target=receiver.serve_forever, daemon=True).start()
-        stack.callback(receiver.shutdown)
+    with webhook_receiver() as receiver, ExitStack() as stack:
         webhook = "--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret", folder / "webhook.key"
         with secure_cluster(folder / "nodes", nodes=nodes, flags=("--bare", *webhook)) as secure:
             secure.done("alert", "linkage", "set", folder / "linkage.toml")

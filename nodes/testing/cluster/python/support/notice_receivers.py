@@ -137,8 +137,17 @@ class Receiver(BaseHTTPRequestHandler):
 def webhook_flags(folder):
     """The flags of a cluster whose webhook takes every notice."""
     (folder / "webhook.key").write_text("a key that no receiver checks, of 32 bytes", "utf-8")
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
-        server.notices, server.status = queue.Queue(), 200
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with webhook_receiver() as server:
         yield "--webhook", f"http://127.0.0.1:{server.server_port}/", "--webhook-secret", folder / "webhook.key"
-        server.shutdown()
+
+
+@contextmanager
+def webhook_receiver(status=200):
+    """A `Receiver` on a free port, which answers with `status` until that is changed."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
+        server.notices, server.status = queue.Queue(), status
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
