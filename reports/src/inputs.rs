@@ -10,6 +10,7 @@ use std::sync::LazyLock;
 
 const INPUTS_MAX: usize = 64;
 const RESIDENCE: &str = "v_residence";
+const POPULATION: &str = "v_population";
 
 /// Tables, each with the columns and facts that are unknown without it.
 pub(crate) type Inputs = BTreeMap<String, Vec<String>>;
@@ -26,6 +27,9 @@ struct Rule {
     days: Option<i32>,
     known_from: Option<String>,
     gaps: Option<String>,
+    street_share: Option<f64>,
+    #[serde(default)]
+    street_people: u32,
     hint: Option<Words>,
 }
 
@@ -55,6 +59,31 @@ fn rows_of(input: &str) -> String {
     format!("FROM {} WHERE {}", table.join("."), rule(input).filter.as_deref().unwrap_or("true"))
 }
 
+/// Whether an input's rows are about residents, and are judged street by street.
+pub(crate) fn is_by_street(input: &str) -> bool {
+    rule(input).street_share.is_some()
+}
+
+/// The residents of the streets that a region overlaps, as a query that ends with a condition.
+fn residents_of(region: &str) -> String {
+    format!(
+        "FROM v_person WHERE lives_here AND ({region} = '' OR street IN \
+         (SELECT street_of(community) FROM v_grid WHERE in_region(community, {region})))"
+    )
+}
+
+/// The names of a region's streets in which no more than this share of the residents has a row.
+fn streets_without(input: &str, share: f64, region: &str) -> String {
+    format!(
+        "SELECT coalesce(name, street) FROM (SELECT street, \
+         avg((resident_key IN (SELECT resident_key {}) IS TRUE)::INT) AS covered {} GROUP BY street HAVING count(*) >= {}) \
+         LEFT JOIN region ON code12 = street WHERE covered <= {share} AND street IS NOT NULL",
+        rows_of(input),
+        residents_of(&literal(region)),
+        rule(input).street_people
+    )
+}
+
 /// Why a report's figures may be incomplete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
@@ -71,11 +100,12 @@ impl Warning {
     /// The tables with an overdue feed, for [`Self::from_probe`].
     pub const OVERDUE_SQL: &str = "SELECT DISTINCT table_name FROM feed_status WHERE stale";
 
-    /// A query for the state of each input on a day.
-    pub fn probe_sql(inputs: &[&str], day: i32) -> String {
+    /// A query for the state of each input on a day, in a region.
+    pub fn probe_sql(inputs: &[&str], day: i32, region: &str) -> String {
         let end = format!("utc_time(DATE '{}' + 1)", show_date(day));
         let probe = |input: &&str| {
-            let Rule { time, sent, gaps, known_from, .. } = rule(input);
+            let Rule { time, sent, gaps, known_from, street_share, .. } = rule(input);
+            let gaps = gaps.or(street_share.map(|share| streets_without(input, share, region)));
             let begins = declared(input, |fact| {
                 fact.known_from.clone().filter(|_| fact.required_inputs()[0] == *input)
             })
@@ -87,8 +117,11 @@ impl Warning {
                 gaps.map(|keys| format!("SELECT list(key ORDER BY key) FROM ({keys}) t(key)"));
             let [newest, gaps, begins] =
                 [newest, gaps, begins].map(|sql| sql.unwrap_or_else(|| "NULL".to_owned()));
+            // An empty register of residents has its own warning, which covers its columns.
+            let is_column = rule(input).table.is_some_and(|table| table == POPULATION);
+            let otherwise = if is_column { " OR NOT EXISTS (SELECT 1 FROM resident)" } else { "" };
             format!(
-                "SELECT {} AS name, EXISTS (SELECT 1 {rows}) AS has_rows, ({newest})::DATE AS newest, \
+                "SELECT {} AS name, EXISTS (SELECT 1 {rows}){otherwise} AS has_rows, ({newest})::DATE AS newest, \
                  ({gaps})::VARCHAR[] AS gaps, ({begins})::DATE AS begins",
                 literal(input)
             )
@@ -109,10 +142,18 @@ impl Warning {
             let day = show_date(day);
             let zh = format!("截至 {day} 没有数据，相关数字未知，并非为零。");
             ("missing", zh, format!("no data up to {day}. Figures from it are unknown, not zero."))
-        } else if let Value::List(keys) = gaps {
+        } else if let (Value::List(keys), None) = (gaps, too_old) {
             let keys = crate::regions::few(keys.iter().filter_map(Value::as_text));
-            let zh = format!("缺少 {keys}，相关数字未知。");
-            ("incomplete", zh, format!("missing for {keys}, whose figures are unknown."))
+            if rule.street_share.is_some() {
+                let zh = format!("{keys} 的数据缺失或不全，涉及这些街道的数字未知或偏低。");
+                let en = format!(
+                    "missing or incomplete for {keys}. Figures that include them are unknown or too low."
+                );
+                ("incomplete", zh, en)
+            } else {
+                let zh = format!("缺少 {keys}，相关数字未知。");
+                ("incomplete", zh, format!("missing for {keys}, whose figures are unknown."))
+            }
         } else if let Value::Date(first) = begins
             && day < *first
         {
@@ -197,12 +238,29 @@ pub(crate) fn check(inputs: &Inputs, columns: &[Column], facts: &[Column]) -> Re
     }
 }
 
-/// The rows of `sql` in their order, with NULL in those of `columns` whose input has no row.
-pub(crate) fn with_unknowns(sql: &str, inputs: &Inputs, columns: &[Column]) -> String {
+/// The rows of `sql` in their order, with NULL in those of `columns` whose input has no row. In a report by region, an
+/// input that is judged by street must have a row there.
+pub(crate) fn with_unknowns(
+    sql: &str,
+    inputs: &Inputs,
+    columns: &[Column],
+    has_region: bool,
+) -> String {
+    let has_rows = |input: &str| {
+        let (rows, residents) = (rows_of(input), residents_of("$region"));
+        if has_region && is_by_street(input) {
+            format!(
+                "EXISTS (SELECT 1 {rows}) AND (EXISTS (SELECT 1 {rows} AND resident_key IN \
+                 (SELECT resident_key {residents})) OR (SELECT count(*) {residents}) < {})",
+                rule(input).street_people.max(1)
+            )
+        } else {
+            format!("EXISTS (SELECT 1 {rows})")
+        }
+    };
     let replaced = columns.iter().filter_map(|column| {
         let needed = inputs.iter().filter(|(_, names)| names.contains(&column.name));
-        let tests: Vec<String> =
-            needed.map(|(input, _)| format!("EXISTS (SELECT 1 {})", rows_of(input))).collect();
+        let tests: Vec<String> = needed.map(|(input, _)| has_rows(input)).collect();
         let (tests, name) = (tests.join(" AND "), identifier(&column.name));
         (!tests.is_empty()).then(|| format!("CASE WHEN {tests} THEN {name} END AS {name}"))
     });

@@ -21,7 +21,7 @@ const SCOPE_CHARS_MAX: usize = 40;
 pub(crate) struct Figure {
     pub(crate) title: String,
     pub(crate) text: String,
-    /// What a total leaves out, or the whole number where `text` is rounded to a unit.
+    /// Why it is incomplete, what a total leaves out, or the whole number where `text` is rounded to a unit.
     pub(crate) detail: String,
     pub(crate) is_absent: bool,
 }
@@ -170,10 +170,30 @@ impl Rendered<'_> {
                 totals.filter(|total| figures.iter().all(|it| it.1 != total.1)).collect();
             figures.extend(new.into_iter().take(HEADLINE_FILLED.saturating_sub(figures.len())));
         }
-        figures.into_iter().map(|(column, value)| self.figure(column, value)).collect()
+        let status = |column: &Column| match self.fact(&column.name) {
+            Some(_) => self.status_of_fact(column),
+            None => self.status_of_row(row?),
+        };
+        let figure = |(column, value)| self.figure(column, value, status(column));
+        figures.into_iter().map(figure).collect()
     }
 
-    fn figure(&self, column: &Column, value: &Value) -> Figure {
+    /// Why a figure is incomplete or unknown, in the reader's words.
+    fn reason(&self, column: &Column, status: &Value) -> Option<String> {
+        status.as_text().filter(|it| *it != "ok").map(|_| self.text_of(column, status))
+    }
+
+    pub(crate) fn status_of_fact(&self, fact: &Column) -> Option<String> {
+        let (column, status) = self.fact(&format!("{}_status", fact.name))?;
+        self.reason(column, status)
+    }
+
+    pub(crate) fn status_of_row(&self, row: &[Value]) -> Option<String> {
+        let at = self.position("data_status")?;
+        self.reason(self.column(at)?, row.get(at)?)
+    }
+
+    fn figure(&self, column: &Column, value: &Value, status: Option<String>) -> Figure {
         let (format, language) = (column.format, self.language);
         let (whole, datum) = (self.text_of(column, value), Datum::new(value, format));
         let is_amount = !matches!(format, Format::Plain | Format::Term);
@@ -194,6 +214,8 @@ impl Rendered<'_> {
                 .pick(format!("不含无数据的 {rows} 行"), format!("Rows without a value: {rows}")),
             _ => exact,
         };
+        let parts = status.into_iter().chain([detail]).filter(|part| !part.is_empty());
+        let detail = parts.collect::<Vec<_>>().join(language.pick("；", "; "));
         Figure { title: column.title.of(language).to_owned(), text, detail, is_absent }
     }
 
@@ -204,7 +226,13 @@ impl Rendered<'_> {
         {
             return words.of(self.language).to_owned();
         }
-        show(value, column.format, self.language, &self.binding.zone)
+        let text = show(value, column.format, self.language, &self.binding.zone);
+        let is_rounded = self.protected.is_some_and(|it| it.means.contains(&column.name));
+        if is_rounded && value.as_number().is_some() {
+            // A decimal of zero would claim a precision that the rounding took away.
+            return format!("≈{}", text.strip_suffix(".0").unwrap_or(&text).replace(".0%", "%"));
+        }
+        text
     }
 
     /// Whether each row has its own unit, so that counts and rates share a column.

@@ -110,9 +110,20 @@ impl<'a> Rendered<'a> {
         }
     }
 
-    /// A name for the file: the report, the index it shows, the form.
+    /// A name for the file: the report, its region and days, the index it shows, the form.
     pub fn file_name(&self, output: Output) -> String {
-        format!("{}-{}.{}", self.report.id, self.answer.log_index, output.extension())
+        use ParameterKind::{Date, Period, Region};
+        let scope = self.binding.shown.iter().filter(|(name, text)| {
+            let kind = self.report.parameter(name).map(|it| it.kind);
+            let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+            matches!(kind, Some(Region | Date | Period)) && is_plain && !text.is_empty()
+        });
+        let parts: Vec<&str> = [&self.report.id]
+            .into_iter()
+            .chain(scope.map(|it| &it.1))
+            .map(String::as_str)
+            .collect();
+        format!("{}-{}.{}", parts.join("-"), self.answer.log_index, output.extension())
     }
 
     pub(crate) fn title(&self) -> &str {
@@ -135,11 +146,15 @@ impl<'a> Rendered<'a> {
         self.column(column).map_or(Format::Plain, |column| column.format)
     }
 
-    /// The facts that are neither warnings nor the data of a chart.
+    /// The facts that are neither warnings, statuses nor the data of a chart.
     pub(crate) fn printed_facts(&self) -> impl Iterator<Item = (&Column, &Value)> {
         self.report.facts.iter().zip(&self.answer.facts).filter(|(fact, _)| {
             let charts = self.report.charts.iter().filter(|chart| chart.from == ChartSource::Facts);
-            !fact.warns && charts.flat_map(Chart::names).all(|name| *name != fact.name)
+            let is_status =
+                fact.name.strip_suffix("_status").and_then(|it| self.fact(it)).is_some();
+            !fact.warns
+                && !is_status
+                && charts.flat_map(Chart::names).all(|name| *name != fact.name)
         })
     }
 
@@ -166,7 +181,10 @@ impl<'a> Rendered<'a> {
         }
         for (fact, value) in self.printed_facts() {
             let shown = self.text_of(fact, value);
-            let shown = if shown.is_empty() { "—".to_owned() } else { shown };
+            let mut shown = if shown.is_empty() { "—".to_owned() } else { shown };
+            if let Some(status) = self.status_of_fact(fact) {
+                shown = format!("{shown} ({status})");
+            }
             facts.push((fact.title.of(language), shown));
         }
         facts.push((
@@ -189,11 +207,15 @@ impl<'a> Rendered<'a> {
     }
 
     /// The row below the others, where a column of the report has a total and there is something to add up.
-    /// It is marked as incomplete if one of the rows is not complete.
+    /// It is marked as incomplete if one of the rows is. A hidden row is part of it.
     pub(crate) fn totals(&self) -> Option<Vec<Value>> {
         let mut totals = self.sums()?;
         if let Some(at) = self.answer.columns.iter().position(|it| it.0 == "data_status")
-            && self.answer.rows.iter().any(|row| !matches!(&row[at], Value::Text(it) if it == "ok"))
+            && self
+                .answer
+                .rows
+                .iter()
+                .any(|row| !matches!(row[at].as_text(), Some("ok" | "hidden")))
             && let Some(status) = totals.get_mut(at).filter(|it| **it == Value::Null)
         {
             *status = Value::Text("partial".to_owned());

@@ -6,7 +6,7 @@ use schema::sql::identifier;
 use crate::answer::MARK;
 use crate::disclosure::Figures;
 use crate::error::nearest_hint;
-use crate::inputs::{self, Inputs, with_unknowns};
+use crate::inputs::{self, Inputs};
 use crate::report::{Column, OwnRights, Parameter, ParameterKind, Report};
 use crate::{Error, Words, paging};
 use serde::Deserialize;
@@ -34,6 +34,7 @@ const SHARED: &[(&str, &str)] = &[
     ("{forecast}", include_str!("../catalogue/shared/forecast.sql")),
     ("{handled}", include_str!("../catalogue/shared/handled.sql")),
     ("{aged}", include_str!("../catalogue/shared/aged.sql")),
+    ("{candidates}", include_str!("../catalogue/shared/candidates.sql")),
     ("{spot}", include_str!("../catalogue/shared/spot.sql")),
     ("{owed}", include_str!("../catalogue/shared/owed.sql")),
     ("{able}", include_str!("../catalogue/shared/able.sql")),
@@ -183,7 +184,7 @@ impl Definition {
         let sql = self.settled(self.sql.trim(), &mut digest)?;
         let rows =
             self.with.as_ref().map(|with| format!("WITH {}\n", with.trim())).unwrap_or_default();
-        let rows_sql = rows + &with_unknowns(self.sql.trim(), &self.inputs, &self.columns) + limit;
+        let rows_sql = rows + &self.with_unknowns(self.sql.trim(), &self.columns) + limit;
         let rows_sql = with_shared(rows_sql, &mut Sha256::new());
         let figures_sql = match &self.figures {
             Some(figures) => {
@@ -220,9 +221,17 @@ impl Definition {
         })
     }
 
+    fn with_unknowns(&self, sql: &str, columns: &[Column]) -> String {
+        let has_region = self
+            .parameters
+            .iter()
+            .any(|it| it.name == "region" && it.kind == ParameterKind::Region);
+        inputs::with_unknowns(sql, &self.inputs, columns, has_region)
+    }
+
     /// The whole statement for the rows, with shared SQL put in and parameters by number.
     fn settled(&self, rows: &str, digest: &mut Sha256) -> Result<String, String> {
-        let rows = with_unknowns(rows, &self.inputs, &self.columns);
+        let rows = self.with_unknowns(rows, &self.columns);
         let sql = with_shared(self.statement(&rows), digest);
         let first = sql.split_whitespace().next().unwrap_or_default().to_ascii_uppercase();
         if first != "SELECT" && first != "WITH" {
@@ -258,7 +267,7 @@ impl Definition {
         let about = self.about.as_ref().map(|about| {
             let names: Vec<String> =
                 self.facts.iter().map(|fact| format!("\"{MARK}{}\"", fact.name)).collect();
-            let about = with_unknowns(about.trim(), &self.inputs, &self.facts);
+            let about = self.with_unknowns(about.trim(), &self.facts);
             format!("about ({}) AS (\n{about}\n)", names.join(", "))
         });
         match (about, self.is_paged) {

@@ -36,9 +36,25 @@ tally AS MATERIALIZED (
   FROM census, (SELECT code, sum(people) / sum(sum(people)) OVER () AS part FROM registered GROUP BY code)
 ),
 area AS (
-  SELECT code, sum(people) AS residents, coalesce(sum(people) FILTER (years < 60), 0) < sum(people) / 10 AS lacks_young,
-    coalesce(sum(people) FILTER (years IS NULL), 0) >= $rounding::BIGINT AS lacks_ages
+  SELECT code, sum(people) AS residents, coalesce(sum(people) FILTER (years IS NULL), 0) >= $rounding::BIGINT AS lacks_ages
   FROM tally GROUP BY code HAVING count(years) > 0 AND sum(people) >= $rounding::BIGINT
+),
+-- A register that begins at an age has hardly anybody below it. If it also has their households, there is a step at 60
+-- that is too steep for chance.
+edge AS (
+  SELECT code, max(age) AS age FROM (
+    SELECT code, age, sum(people) AS everybody, coalesce(sum(people) FILTER (years < age), 0) AS younger,
+      coalesce(sum(people) FILTER (years BETWEEN age - 5 AND age - 1), 0) AS below,
+      coalesce(sum(people) FILTER (years BETWEEN age AND age + 4), 0) AS above
+    FROM registered, (VALUES (60), (65), (70), (80)) e(age) WHERE years IS NOT NULL GROUP BY code, age)
+  WHERE everybody >= 10
+    AND (younger < everybody / 10 OR age = 60 AND below < above / 2 AND above - below > 2 * sqrt(above + below))
+  GROUP BY code
+),
+-- The oldest age that neither the register nor the census has.
+lacking AS (
+  SELECT e.code, max(n.years) AS oldest FROM edge e JOIN range(80) n(years) ON n.years < e.age
+  WHERE n.years NOT IN (SELECT years FROM census) GROUP BY e.code
 ),
 -- Rounding comes first, so that no choice of assumptions reveals more than the rounded counts. Unknown sex is half each.
 banded AS (
@@ -89,19 +105,28 @@ blurred AS (
         FROM measure m JOIN schedule s ON s.age = m.age GROUP BY m.name, s.sex, s.band)
   GROUP BY name
 ),
+-- A year is unknown once a lacking cohort has reached an age that the measure counts.
+youngest AS (
+  SELECT name, CASE WHEN quantity = 'births' THEN -1 ELSE min(age) FILTER (weight > 0) END AS age
+  FROM measure GROUP BY name, quantity
+),
 estimate AS (
-  SELECT CASE WHEN $per = 'street' THEN code ELSE '' END AS part, name, year, sum(n.expected) AS mean,
+  SELECT CASE WHEN $per = 'street' THEN y.code ELSE '' END AS part, y.name, y.year, sum(n.expected) AS mean,
     sqrt(sum(n.chance ^ 2 + blur) + sum(n.rates) ^ 2) AS margin,
-    [round(mean), round(greatest(mean - margin, 0)), round(mean + margin)]::BIGINT[] AS value
-  FROM yearly JOIN blurred USING (name) GROUP BY part, name, year
+    bool_or(l.oldest + y.year - year($on_day::DATE) >= f.age AND (y.year > year($on_day::DATE) OR f.age < 0)) AS is_unknown,
+    CASE WHEN is_unknown THEN [NULL, NULL, NULL]
+      ELSE [round(mean), round(greatest(mean - margin, 0)), round(mean + margin)] END::BIGINT[] AS value
+  FROM yearly y JOIN blurred b ON b.name = y.name JOIN youngest f ON f.name = y.name LEFT JOIN lacking l ON l.code = y.code
+  GROUP BY part, y.name, y.year
 ),
 described AS (
   SELECT CASE WHEN $per = 'street' THEN a.code ELSE '' END AS part, sum(a.residents)::BIGINT AS residents,
     min(coalesce(r.name, nullif(a.code, ''))) FILTER ($per = 'street') AS street,
     list_concat(CASE WHEN bool_or(k.ratio IS NULL) THEN ['reference_mortality'] ELSE [] END,
-      CASE WHEN bool_or(a.lacks_young AND a.residents >= 10) THEN ['older_only'] ELSE [] END,
+      CASE WHEN count(l.oldest) > 0 THEN ['older_only'] ELSE [] END,
       CASE WHEN bool_or(a.lacks_ages) THEN ['ages_missing'] ELSE [] END) AS notes
-  FROM area a JOIN calibrated k ON k.code = a.code LEFT JOIN region r ON r.code12 = a.code GROUP BY part
+  FROM area a JOIN calibrated k ON k.code = a.code LEFT JOIN lacking l ON l.code = a.code
+  LEFT JOIN region r ON r.code12 = a.code GROUP BY part
 ),
 -- `v[measure]` is the expected value and the two ends of its 80 % interval.
 outlook AS MATERIALIZED (

@@ -45,6 +45,7 @@ pub struct Fact {
     pub complete: bool,
     pub optional: Vec<String>,
     pub coverage: BTreeMap<String, String>,
+    pub known_in: BTreeMap<String, String>,
     pub lists: Option<Lists>,
     #[serde(skip)]
     pub file: String,
@@ -69,6 +70,14 @@ impl Fact {
     /// The queries that each give a day from which something is known.
     pub(crate) fn start_queries(&self) -> impl Iterator<Item = &String> {
         self.known_from.iter().chain(self.column_known_from.values()).chain(&self.partial_before)
+    }
+
+    /// Whether every row should have a value in this column, so that counting them gives its coverage.
+    pub(crate) fn expects(&self, column: &str) -> bool {
+        !self.complete
+            && self.key.as_deref() != Some(column)
+            && self.optional.iter().all(|it| it != column)
+            && !self.coverage.contains_key(column)
     }
 
     pub(crate) fn has_spells(&self) -> bool {
@@ -158,6 +167,9 @@ pub struct Measure {
     pub at: Option<f64>,
     #[serde(default)]
     pub of: Vec<String>,
+    /// Measures that are part of it, and whose lists it needs to be complete.
+    #[serde(default)]
+    pub includes: Vec<String>,
     pub times: Option<f64>,
     pub format: Option<Format>,
     #[serde(default)]

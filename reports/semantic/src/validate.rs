@@ -84,7 +84,8 @@ impl Model {
             "`stale_after_days` needs `time`, `day` or `updated`",
         )?;
         Sources::new(self).add(name)?;
-        for sql in fact.start_queries().chain(fact.lists.iter().flat_map(|it| &it.also)) {
+        let covered = fact.lists.iter().flat_map(|it| &it.also).chain(fact.known_in.values());
+        for sql in fact.start_queries().chain(covered) {
             Sources::new(self).query(sql)?;
         }
         require(
@@ -149,6 +150,15 @@ impl Model {
             it.times.is_none_or(|times| times.is_finite() && times > 0.0),
             "`times` is a positive number",
         )?;
+        require(it.includes.len() <= PARTS_MAX, "it `includes` too many measures")?;
+        for part in &it.includes {
+            let fact = self.measure(part)?.fact.as_ref().filter(|_| it.fact.is_some());
+            let has_lists = fact.and_then(|name| self.fact(name).ok()?.lists.as_ref()).is_some();
+            require(
+                has_lists && fact == it.fact.as_ref(),
+                "it `includes` only measures of its own fact, which needs `lists`",
+            )?;
+        }
         if matches!(it.is, Aggregate::Ratio | Aggregate::Total) {
             return self.check_derived(it);
         }

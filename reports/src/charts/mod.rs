@@ -9,10 +9,12 @@ mod plot;
 pub(crate) use map::Sites;
 pub(crate) use plot::{Category, Datum, Plot};
 
+use crate::atlas::local_name;
 use crate::drawing::{Colour, Drawing};
 use crate::words::Label;
 use crate::{Chart, ChartKind, ChartSource, Language, Rendered, Value, Words};
 use plot::Field;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Red is reserved for overruns.
 pub(crate) fn colour(series: usize) -> Colour {
@@ -27,6 +29,8 @@ pub(crate) fn colour(series: usize) -> Colour {
 pub(crate) const GAP: f64 = 32.0;
 /// The narrowest page that has two pictures in a row.
 const TWO_COLUMNS_MIN: f64 = 1_000.0;
+/// The most categories that a remark names.
+const NAMED_MAX: usize = 6;
 
 pub(crate) struct Picture {
     pub(crate) title: String,
@@ -115,6 +119,27 @@ impl Rendered<'_> {
         pictures
     }
 
+    /// For each reason why drawn numbers are incomplete, the categories that it applies to.
+    fn incomplete(&self, chart: &Chart) -> Vec<String> {
+        let fields =
+            self.field(chart, &chart.x).zip(chart.y.first().and_then(|y| self.field(chart, y)));
+        let Some((x, y)) = fields.filter(|_| chart.from == ChartSource::Rows) else {
+            return Vec::new();
+        };
+        let (labels, mut reasons) = (self.labels(&x), BTreeMap::<_, BTreeSet<_>>::new());
+        for (at, row) in self.answer.rows.iter().enumerate() {
+            if let Some(reason) = y.datum(at).value.and_then(|_| self.status_of_row(row)) {
+                reasons.entry(reason).or_default().insert(local_name(&labels[at], self.language));
+            }
+        }
+        let remark = |(reason, names): (String, BTreeSet<&str>)| {
+            let more = if names.len() > NAMED_MAX { "…" } else { "" };
+            let names: Vec<&str> = names.into_iter().take(NAMED_MAX).collect();
+            self.labelled(&(names.join(self.language.pick("、", ", ")) + more), &reason)
+        };
+        reasons.into_iter().map(remark).collect()
+    }
+
     fn picture(&self, chart: &Chart, width: f64) -> Option<Picture> {
         let (atlas, language) = (&self.binding.atlas, self.language);
         let (drawing, mut remarks) = if chart.lon.is_some() {
@@ -135,6 +160,7 @@ impl Rendered<'_> {
                 language.pick("仅含已列出的行", "Only the listed rows are counted").to_owned(),
             );
         }
+        remarks.extend(self.incomplete(chart));
         let remark = remarks.join(language.pick("；", ". "));
         Some(Picture { title: chart.title.of(language).to_owned(), remark, drawing })
     }

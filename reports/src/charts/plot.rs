@@ -4,7 +4,7 @@ use crate::atlas::local_name;
 use crate::numbers::Notation;
 use crate::words::Label;
 use crate::{Chart, ChartKind, Column, Format, Rendered, Value};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most categories, periods as bars, and points of a line or regions of a map.
 const CATEGORIES_MAX: usize = 20;
@@ -113,6 +113,15 @@ pub(super) fn group(rendered: &Rendered<'_>, rows: &[String]) -> (Vec<String>, V
     (names.map(str::to_owned).collect(), places.collect())
 }
 
+/// A line that adds up rows has no point where one of them is unknown: the rest would look like a fall.
+fn drawn_rows(chart: &Chart, keys: &[String], values: &Field<'_>) -> Vec<usize> {
+    let is_sum = chart.kind == ChartKind::Line && chart.split.is_none() && chart.y.len() == 1;
+    let is_unknown = |row: &usize| *values.cell(*row) == Value::Null;
+    let gaps: BTreeSet<&String> =
+        (0..keys.len()).filter(|row| is_sum && is_unknown(row)).map(|row| &keys[row]).collect();
+    (0..keys.len()).filter(|row| is_unknown(row) || !gaps.contains(&keys[*row])).collect()
+}
+
 impl<'a> Plot<'a> {
     /// `None` where the answer has no number for it.
     pub(crate) fn of(rendered: &Rendered<'_>, chart: &'a Chart) -> Option<Self> {
@@ -127,7 +136,7 @@ impl<'a> Plot<'a> {
             chart.high.as_ref(),
         ]
         .map(|name| name.and_then(field));
-        let mut rows: Vec<usize> = (0..keys.len()).collect();
+        let mut rows = drawn_rows(chart, &keys, first);
         let (series, places) = if let Some(split) = &chart.split {
             let names = rendered.labels(&field(split)?);
             rows.retain(|row| *row < names.len() && *first.cell(*row) != Value::Null);

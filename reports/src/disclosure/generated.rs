@@ -35,6 +35,10 @@ impl Figures {
             })
             .collect();
         marks.statuses.dedup();
+        for name in spec.query.measures.iter().filter(|_| spec.shape == Shape::Query) {
+            let earlier = ["previous", "last_year"].map(|shift| format!("{name}_{shift}"));
+            marks.statuses.extend(earlier.map(|it| (it.clone(), it + "_status")));
+        }
         // A rank would place a hidden figure between two that are shown.
         let labels = statement.columns.iter().map(|it| it.name.clone());
         marks.beside = labels.filter(|name| !marks.shows(name) && name != "rank").collect();

@@ -16,6 +16,8 @@ pub(crate) struct Protected {
     pub(crate) answer: Answer,
     pub(crate) totals: Option<Vec<Value>>,
     pub(crate) note: String,
+    /// The columns of means and quantiles, which are rounded to two digits.
+    pub(crate) means: Vec<String>,
 }
 
 impl Protected {
@@ -85,11 +87,12 @@ impl Protected {
             .zip(&answer.facts)
             .take_while(|it| (marks.is_generated || !report.is_custom) && it.0.warns);
         let facts = warnings.map(|it| it.1.clone()).collect();
-        Ok(Self { answer: Answer { columns, rows, facts, ..*answer }, totals, note })
+        let means = marks.means.keys().chain(marks.quantiles.keys()).cloned().collect();
+        Ok(Self { answer: Answer { columns, rows, facts, ..*answer }, totals, note, means })
     }
 }
 
-/// Sets the status of a generated report's hidden figures. A comparison has no status of its own.
+/// Sets the status of a generated report's hidden figures.
 fn mark_hidden(marks: &Figures, columns: &[&Column], cells: &mut [Value]) {
     for (figure, status) in &marks.statuses {
         let at = |name: &String| columns.iter().position(|column| column.name == *name);
@@ -147,7 +150,7 @@ impl Writer<'_> {
                 let missing = "没有任何数字的组不列出：可能人数太少，也可能没有人。";
                 format!(
                     "未公布的单元格：{cells}个。“{few}”是人数或户数太少；“{hidden}”的数字会让人推算出这样的单元格。\
-                     图中不画这些单元格。人数和户数向下取整到{fewest}的倍数，其他数字为约数。{}",
+                     图中不画这些单元格。人数和户数向下取整到{fewest}的倍数，其他数字为约数。平均数和分位数保留两位有效数字。{}",
                     if is_filled { "" } else { missing }
                 )
             }
@@ -156,7 +159,7 @@ impl Writer<'_> {
                 format!(
                     "Cells not shown: {cells}. \"{few}\" is too few to tell; a number that is \"{hidden}\" would give \
                      such a cell away. Charts leave them out. Counts of people and homes are rounded down to a multiple \
-                     of {fewest}, other numbers are approximate.{}",
+                     of {fewest}, other numbers are approximate. Means and quantiles have two significant digits.{}",
                     if is_filled { "" } else { missing }
                 )
             }

@@ -42,6 +42,8 @@ pub(super) struct Sheet<'a> {
     table: &'a Table<'a>,
     /// The columns of a hand-written report that are empty for want of an input.
     missing: Vec<String>,
+    /// Its counts that are empty in the rows of streets without an input.
+    by_street: Vec<String>,
     fewest: i64,
     people: BTreeMap<&'a str, People>,
     sums: BTreeMap<&'a str, Sum<'a>>,
@@ -51,8 +53,12 @@ impl<'a> Sheet<'a> {
     pub(super) fn new(report: &Report, table: &'a Table<'a>, fewest: i64) -> Self {
         let is_empty = |name: &&String| table.values(name).all(|value| *value == Value::Null);
         let missing = report.inputs.values().flatten().filter(is_empty).cloned().collect();
-        let mut sheet =
-            Self { table, missing, fewest, people: BTreeMap::new(), sums: BTreeMap::new() };
+        let by_street = report.inputs.iter().filter(|it| crate::inputs::is_by_street(it.0));
+        let is_count =
+            |name: &&String| table.marks.by.len() < 2 && table.marks.people.contains_key(*name);
+        let by_street = by_street.flat_map(|it| it.1).filter(is_count).cloned().collect();
+        let (people, sums) = Default::default();
+        let mut sheet = Self { table, missing, by_street, fewest, people, sums };
         sheet.people = sheet.count_people(report);
         for (name, people) in &table.marks.sums {
             let has_total = report.column(name).is_some_and(|column| column.total);
@@ -109,7 +115,9 @@ impl<'a> Sheet<'a> {
     fn is_unknown(&self, name: &str, row: usize) -> bool {
         let (table, marks) = (self.table, self.table.marks);
         if !marks.is_generated {
-            return self.missing.iter().any(|it| it == name);
+            let is_empty = row < table.rows.len() && *table.cell(name, row) == Value::Null;
+            let mut unknown = self.missing.iter().chain(self.by_street.iter().filter(|_| is_empty));
+            return unknown.any(|it| it == name);
         }
         if let Some(share) = marks.shares.get(name) {
             return share.of.iter().chain([&share.part]).any(|it| self.is_unknown(it, row));
@@ -226,14 +234,21 @@ impl<'a> Sheet<'a> {
         let adds_up = |name: &str| {
             marks.total_rows.is_some() || report.column(name).is_some_and(|column| column.total)
         };
-        let is_shown = |name: &&String| report.column(name).is_some();
+        // An unknown count is no small one, so nothing is hidden for its sake.
+        let is_shown =
+            |name: &&String| report.column(name).is_some() && !self.missing.contains(*name);
+        let is_known = |parts: &&Vec<String>| parts.iter().all(|it| !self.missing.contains(it));
         let names: Vec<&String> = marks.people.keys().filter(is_shown).collect();
         let column = |name: &&String| {
             let whole = &marks.people[*name];
             let mut count = Count {
                 cells: cells(name),
                 whole: names.iter().position(|each| *each == whole),
-                makes_up: marks.adds_up.get(whole).is_some_and(|parts| parts.contains(name)),
+                makes_up: marks
+                    .adds_up
+                    .get(whole)
+                    .filter(is_known)
+                    .is_some_and(|parts| parts.contains(name)),
                 adds_up: adds_up(name),
             };
             if count.adds_up && table.sum_line().is_some() {
@@ -280,7 +295,13 @@ impl<'a> Sheet<'a> {
         });
         let mut hidden: Vec<bool> = hidden.collect();
         if adds_up {
-            hide_more(&mut hidden, counted, &table.families(), self.fewest);
+            // Nothing is hidden for the sake of a row whose status says that its sum is unknown.
+            let mut families = table.families();
+            for rows in families.values_mut().filter(|_| table.marks.is_generated) {
+                rows.retain(|row| unknown.get(*row) != Some(&true));
+            }
+            families.retain(|_, rows| !rows.is_empty());
+            hide_more(&mut hidden, counted, &families, self.fewest);
         }
         Sum { people, cells, hidden, is_whole }
     }

@@ -184,7 +184,8 @@ fn what_was_asked_as_for_everybody_is_refused() {
     assert!(ask(&binding, &answer).unwrap_err().contains("who gets figures only cannot ask for"));
     let binding =
         report.bind_for(FIGURES, &BTreeMap::new(), ASKED_US, &schema::Zone::DEFAULT).unwrap();
-    assert_eq!(ask(&binding, &answer).as_deref(), Ok("hazard-funnel-7.csv"));
+    let name = format!("hazard-funnel-{}-{}-7.csv", binding.shown[1].1, binding.shown[2].1);
+    assert_eq!(ask(&binding, &answer).as_deref(), Ok(&*name));
     answer.columns[0].0 = "other".to_owned();
     assert!(ask(&binding, &answer).unwrap_err().contains("ask it by the statement for figures"));
     assert_ne!(report.sql_for(FIGURES), report.sql_for(Audience::All));

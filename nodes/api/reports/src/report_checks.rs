@@ -58,7 +58,8 @@ impl Checks<'_> {
         // A hidden time would pass for a missing input. The day of a table's newest row names nobody.
         let class = if self.report.is_custom { self.sight.class } else { Class::Sensitive };
         let sight = Sight { class, ..self.sight.clone() };
-        let probe = Warning::probe_sql(&inputs, day);
+        let region = binding.shown.iter().find(|it| it.0 == "region").map_or("", |it| &it.1);
+        let probe = Warning::probe_sql(&inputs, day, region);
         let mut probed = self.ask(&sight, &probe, Vec::new()).await?;
         // A shipped report may read the whole district for a region's reader, but gaps name keys of single rows.
         let regions = sight_of(self.api, &current()).regions;

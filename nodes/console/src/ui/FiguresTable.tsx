@@ -43,8 +43,8 @@ export function FigureNotes({ figures }: { figures: Rows }): ReactNode {
       {figures.protected && (
         <p className="form-text mt-0 mb-2">
           {t(
-            "人数向下取整到十，不足 10 人的组不予显示。占比和增减由取整后的数算出，只是约数。",
-            "Counts are rounded down to tens, and groups under ten are hidden. Shares and changes come from these, and are rough.",
+            "人数向下取整到十，不足 10 人的组不予显示。次数、金额、平均数、占比和增减只是约数。",
+            "Counts of people are rounded down to tens, and groups under ten are hidden. Other numbers are approximate.",
           )}
         </p>
       )}

@@ -48,7 +48,7 @@ export function Panel({ title, actions, children, className = "" }: Titled & { c
 export function Tabs({ tabs }: { tabs: ({ to: string; title: string } | false)[] }): ReactNode {
   const [path] = useLocation();
   const shown = tabs.filter((tab) => tab !== false);
-  const matching = shown.filter(({ to }) => path === to || path.startsWith(`${to}/`));
+  const matching = shown.filter(({ to }) => `${path}/`.startsWith(`${to.split("?")[0]}/`));
   const open = matching.sort((a, b) => b.to.length - a.to.length)[0];
   return (
     <nav aria-label={t("本页栏目", "Sections")} className="nav nav-underline tabs">

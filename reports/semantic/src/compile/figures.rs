@@ -3,7 +3,7 @@
 use super::Compiler;
 use crate::lexer::{join, literal};
 use crate::model::Base;
-use crate::{Aggregate, Comparison, Measure};
+use crate::{Aggregate, Comparison, Measure, Shape};
 
 /// What follows a measure's name in the names of its other columns.
 pub(crate) const SUFFIXES: [&str; 6] =
@@ -101,9 +101,9 @@ impl Compiler<'_> {
                     base.name
                 ));
             };
-            take("", "#status");
             take("", "#filled");
             for shift in &shifts {
+                take(shift, "#status");
                 take(shift, "#late");
                 self.parts(&base).iter().for_each(|part| take(shift, part));
             }
@@ -114,21 +114,31 @@ impl Compiler<'_> {
         let mut labels = Vec::new();
         for name in &self.query.measures {
             figures.extend(self.changes(name));
-            labels.push(format!(
-                "{} AS \"{}\"",
-                self.status_of(&[name]),
-                self.name(name, "_status")
-            ));
+            // A family's report has no columns for the statuses of comparisons.
+            for shift in shifts.iter().filter(|it| it.is_empty() || self.spec.shape == Shape::Query)
+            {
+                let column = self.name(name, &format!("{shift}_status"));
+                labels.push(format!("{} AS \"{column}\"", self.status_of(&[name], shift)));
+            }
             if self.query.compare.contains(&Comparison::Target) {
                 labels.push(format!("{} AS \"{}\"", self.target(name), self.name(name, "_target")));
             }
+        }
+        if self.spec.shape != Shape::Query {
+            let bases = self.model.bases(&self.query.measures);
+            let has_gap = join(&shifts, " OR ", |shift| {
+                join(&bases, " OR ", |it| {
+                    format!("\"{0}@{shift}#late\" AND \"{0}@{shift}#status\" IS NULL", it.name)
+                })
+            });
+            labels.push(format!("{has_gap} AS _has_gap"));
         }
         let keys = join(self.keys(), "", |key| format!(", {key}"));
         let keys = format!("_label, _start, _end, _grain, _is_whole, is_total, _is_listed{keys}");
         self.tables.push(format!(
             "_result AS (SELECT {keys}, {} AS data_status, {}, {}\n  \
              FROM (SELECT {keys}, {} FROM _cells GROUP BY {keys}))",
-            self.status_of(&self.query.measures),
+            self.status_of(&self.query.measures, ""),
             join(&figures, ", ", |(name, sql, _)| format!("{sql} AS \"{name}\"")),
             labels.join(", "),
             pivot.join(", "),
@@ -227,18 +237,24 @@ impl Compiler<'_> {
         figures
     }
 
-    fn status_of(&self, measures: &[impl AsRef<str>]) -> String {
+    fn status_of(&self, measures: &[impl AsRef<str>], shift: &str) -> String {
         let bases = self.model.bases(measures);
-        let filled = super::status::coverage_status(&join(&bases, ", ", |it| {
-            format!("\"{}@#filled\"", it.name)
-        }));
-        let is_whole = if bases.iter().any(Base::is_flow) { "_is_whole" } else { "true" };
+        let (mut unknown, mut shares) = (Vec::new(), Vec::new());
+        for base in &bases {
+            let name = base.name;
+            unknown.push(format!("\"{name}@{shift}#status\""));
+            shares.push(format!("\"{name}@#filled\""));
+            if !self.summed(base).is_empty() {
+                unknown.push(format!("CASE WHEN \"{name}@{shift}#known\" = 0 THEN 'missing' END"));
+                shares.push(format!("coalesce(\"{name}@{shift}#known\", 1)"));
+            }
+        }
+        let filled = super::status::coverage_status(&shares.join(", "));
+        let may_be_cut = shift != "_previous" && bases.iter().any(Base::is_flow);
+        let is_whole = if may_be_cut { "_is_whole" } else { "true" };
         let known =
-            format!("CASE WHEN {is_whole}{} THEN 'ok' ELSE 'partial' END", covered(&bases, ""));
-        format!(
-            "coalesce({}, {filled}, {known})",
-            join(bases, ", ", |it| format!("\"{}@#status\"", it.name))
-        )
+            format!("CASE WHEN {is_whole}{} THEN 'ok' ELSE 'partial' END", covered(&bases, shift));
+        format!("coalesce({}, {filled}, {known})", unknown.join(", "))
     }
 
     /// The target of the smallest region that applies; of several, the last defined.

@@ -1,4 +1,4 @@
-//! Finds the months and streets for which no list has come.
+//! Finds the months and streets for which no list has come, and the streets whose lists lack a column.
 //!
 //! A month, street and benefit is covered if `list_coverage` says so, or if it has rows that are no strays of another
 //! month's list. The gaps of a whole fact are one check, so that they are cached until its tables change.
@@ -14,6 +14,8 @@ use schema::sql::identifier;
 const YEARS_JUDGED: u8 = 10;
 /// It stands for the whole district, and for rows without a street.
 const ANY_STREET: &str = "'-'";
+/// Gives the expressions of a fact a day to join by.
+pub(super) const TODAY: &str = " CROSS JOIN (SELECT local_day() AS _day, 0 AS _day_number) _window";
 
 /// The streets with homes, and the others of their districts.
 const STREETS: &str = "SELECT _street FROM (SELECT street_of(community) AS _street FROM v_grid \
@@ -31,7 +33,8 @@ pub(super) struct Gaps {
     /// The number of the first month that is judged. A fact without dates has none, and all its gaps are in month 0.
     since: Option<String>,
     is_sparse: bool,
-    /// The measure has a date of its own, so a month without a list may still have some of its rows.
+    /// A month without a list may still have some of the measure's rows: it has a date of its own, or the list is that
+    /// of only one of its parts.
     is_never_missing: bool,
 }
 
@@ -118,11 +121,68 @@ impl Compiler<'_> {
             if let Some(lists) =
                 fact.lists.as_ref().filter(|_| is_own_flow || fact.date().is_none())
             {
-                let gaps = self.gaps_of(name, lists, base)?;
-                let window = gaps.window().filter(|it| !self.gap_windows.contains(it));
-                self.gap_windows.extend(window);
-                all.push(gaps);
+                all.push(self.gaps_of(name, lists, base)?);
+                let model = self.model;
+                for part in model.bases(&base.measure.includes) {
+                    if part.fact_name == name {
+                        let gaps = self.gaps_of(name, lists, &part)?;
+                        all.push(Gaps { is_never_missing: true, ..gaps });
+                    }
+                }
             }
+        }
+        for window in all.iter().filter_map(Gaps::window) {
+            if !self.gap_windows.contains(&window) {
+                self.gap_windows.push(window);
+            }
+        }
+        all.extend(self.empty_columns(base, scope)?);
+        Ok(all)
+    }
+
+    /// For each column that a measure or a filter needs, the streets in which no row has it.
+    fn empty_columns(&mut self, base: &Base<'_>, scope: &Scope<'_>) -> Result<Vec<Gaps>, String> {
+        let mut filtered = Scope::new(self.model);
+        for filter in &self.query.filters {
+            filter.test(&mut filtered, base.fact_name)?;
+        }
+        let (summed, mut all) = (self.summed(base), Vec::new());
+        for (name, column, _) in scope.needs.union(&filtered.needs).filter(|it| it.2) {
+            let fact = self.model.fact(name)?;
+            // The streets of a flow's rows are too costly to look up once more for each column.
+            let is_judged = name == base.fact_name
+                && !base.is_flow()
+                && fact.expects(column)
+                && !summed.contains(column);
+            let rows = match (fact.known_in.get(column), &fact.region) {
+                (Some(sql), _) => self.sources.query(sql)?,
+                (None, Some(region)) if is_judged => {
+                    let mut own = Scope::new(self.model);
+                    let region = own.expand(name, region)?;
+                    format!(
+                        "SELECT {region}, \"{name}\".{} IS NOT NULL FROM {}{TODAY}{}",
+                        identifier(column),
+                        self.sources.aliased(name)?,
+                        self.sources.joins(&own.joins)?
+                    )
+                }
+                _ => continue,
+            };
+            let list = self.check(format!(
+                "(SELECT string_agg('s' || _street || CASE WHEN _has THEN '' ELSE 'm' || _street END, '' ORDER BY _street) \
+                 FROM (SELECT CASE WHEN regexp_full_match(_own, '[0-9]+') THEN _own ELSE {ANY_STREET} END AS _street, \
+                 bool_or(_any) AS _has FROM (SELECT street_of(_place) AS _own, _any \
+                 FROM (SELECT _code::VARCHAR AS _place, bool_or(_known) AS _any FROM ({rows}) _in(_code, _known) GROUP BY 1)) \
+                 GROUP BY 1) WHERE _has OR _street <> {ANY_STREET})"
+            ));
+            let streets = list.clone();
+            all.push(Gaps {
+                list,
+                streets,
+                since: None,
+                is_sparse: false,
+                is_never_missing: false,
+            });
         }
         Ok(all)
     }

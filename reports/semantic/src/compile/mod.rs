@@ -166,7 +166,13 @@ impl<'a> Compiler<'a> {
 
     /// The suffixes of a measure's columns in `_measured`.
     fn parts(&self, base: &Base<'_>) -> &'static [&'static str] {
-        if self.needs_contributors(base) { &["", "#people", "#largest"] } else { &[""] }
+        if self.needs_contributors(base) {
+            &["", "#people", "#largest"]
+        } else if self.summed(base).is_empty() {
+            &[""]
+        } else {
+            &["", "#known"]
+        }
     }
 
     /// Defines `_measured`.
@@ -206,12 +212,17 @@ impl<'a> Compiler<'a> {
         let slots = gaps::checked_slots(&self.gap_windows, &statuses);
         let checks = join(&self.checks, "", |it| it.definition(&it.expression));
         let values = join(bases, ", ", |base| {
-            join(self.parts(base), ", ", |part| {
-                let name = base.name;
+            let (name, parts) = (base.name, self.parts(base));
+            join(parts, ", ", |part| {
+                let has_values = if part.is_empty() && parts.contains(&"#known") {
+                    format!(" AND coalesce(_measured.\"{name}#known\", 1) > 0")
+                } else {
+                    String::new()
+                };
                 let is_count = *part == "#people" || part.is_empty() && base.measure.is_amount();
                 let empty = if is_count { "0" } else { "NULL" };
                 format!(
-                    "CASE WHEN \"{name}#status\" IS NULL THEN coalesce(_measured.\"{name}{part}\", {empty}) END AS \"{name}{part}\""
+                    "CASE WHEN \"{name}#status\" IS NULL{has_values} THEN coalesce(_measured.\"{name}{part}\", {empty}) END AS \"{name}{part}\""
                 )
             })
         });

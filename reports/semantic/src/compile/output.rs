@@ -186,6 +186,11 @@ impl Compiler<'_> {
             }
             if shape == Shape::Query {
                 columns.push(Column::status(&self.name(name, "_status")));
+                columns.extend(self.shifts().map(|(shift, _)| {
+                    let Words { zh, en } = comparison_title(shift);
+                    let title = Words::new(format!("{zh}数据状态"), format!("{en}: status"));
+                    Column { title, ..Column::status(&format!("{name}{shift}_status")) }
+                }));
             }
         }
         columns.extend((shape != Shape::Query).then(|| Column::status("data_status")));
@@ -230,24 +235,50 @@ impl Compiler<'_> {
             Column::new(&format!("_is_{code}"), title, "BOOLEAN")
                 .from(format!("{rows}('{code}' IN ({statuses}))"))
         };
-        STATUSES.iter().take_while(|it| it.0 != "hidden").map(warning).collect()
+        let unknown = STATUSES.iter().take_while(|it| it.0 != "hidden").map(warning);
+        unknown.chain(self.incomplete()).collect()
     }
 
-    /// The first measures over all groups, in the last period.
+    /// The flags of a family's report for figures that are given but incomplete. A period that has not ended is none.
+    fn incomplete(&self) -> Vec<Column> {
+        if self.spec.shape == Shape::Query {
+            return Vec::new();
+        }
+        let is_unfilled = join(&self.query.measures, " OR ", |name| {
+            format!("starts_with(\"{}\", 'filled_')", self.name(name, "_status"))
+        });
+        let partial = Words::new(
+            "部分数字不完整：本期或对比期有月份、街道或类别缺少名单。",
+            "Some figures are incomplete: a month, a street or a benefit has no full list, in this period or one that it is compared with.",
+        );
+        let unfilled = Words::new(
+            "部分数字不完整：所需的栏目未填全，未填的不计入。",
+            "Some figures are incomplete: a column that they need is partly empty, and such rows do not count.",
+        );
+        vec![
+            Column::new("_is_partial", partial, "BOOLEAN").from("bool_or(_has_gap)"),
+            Column::new("_is_unfilled", unfilled, "BOOLEAN")
+                .from(format!("bool_or({is_unfilled})")),
+        ]
+    }
+
+    /// The first measures over all groups, in the last period, each with its status.
     fn headline(&self) -> Vec<Column> {
         if self.protects || matches!(self.spec.shape, Shape::Query | Shape::Form) {
             return Vec::new();
         }
         let figure = |name: &String| {
-            let value = self.measure_column(name);
-            let sql = format!(
-                "arg_max_null({}, _end) FILTER (is_total = {})",
-                value.sql,
-                self.has_total()
-            );
-            Column { name: format!("_all_{name}"), sql, ..value }
+            let status = Column::status(&self.name(name, "_status"));
+            [("", self.measure_column(name)), ("_status", status)].map(|(suffix, column)| {
+                let sql = format!(
+                    "arg_max_null({}, _end) FILTER (is_total = {})",
+                    column.sql,
+                    self.has_total()
+                );
+                Column { name: format!("_all_{name}{suffix}"), sql, ..column }
+            })
         };
-        self.query.measures.iter().take(HEADLINE_MAX).map(figure).collect()
+        self.query.measures.iter().take(HEADLINE_MAX).flat_map(figure).collect()
     }
 }
 

@@ -26,7 +26,8 @@ impl Model {
                 .chain(it.columns.keys())
                 .chain(it.joins.values())
                 .chain(&it.optional)
-                .chain(it.coverage.keys());
+                .chain(it.coverage.keys())
+                .chain(it.known_in.keys());
             add(format!("fact `{name}`"), name, all.cloned().chain(it.date()).collect());
         }
         for (name, it) in self.dimensions().iter().filter(|(_, it)| it.file == file) {
@@ -94,8 +95,11 @@ impl Model {
         for sql in self.fact(fact)?.coverage.values() {
             tests.push(format!("({})::DOUBLE IS NULL", sources.query(sql)?));
         }
-        let mut from = sources.aliased(fact)?
-            + " CROSS JOIN (SELECT local_day() AS _day, 0 AS _day_number) _window";
+        for sql in self.fact(fact)?.known_in.values() {
+            let rows = sources.query(sql)?;
+            tests.push(format!("EXISTS (SELECT 1 FROM ({rows}) _in(_code, _known) WHERE _known)"));
+        }
+        let mut from = sources.aliased(fact)? + super::gaps::TODAY;
         from += &sources.joins(&scope.joins)?;
         Ok(format!(
             "WITH {} SELECT 1 AS probe FROM {from} WHERE {}",

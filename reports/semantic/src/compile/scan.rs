@@ -5,6 +5,7 @@ use crate::lexer::{join, literal};
 use crate::model::{Base, Timing};
 use crate::scope::Scope;
 use crate::{Aggregate, Filter, Format, Measure, Query};
+use schema::sql::identifier;
 
 impl Compiler<'_> {
     /// Queries with a row for each window and group that has data.
@@ -32,6 +33,10 @@ impl Compiler<'_> {
         let values = join(bases, ", ", |it| {
             let value = format!("\"{}\"", it.name);
             let aggregate = aggregate(it.measure, &value);
+            if !self.summed(it).is_empty() {
+                let known = format!("\"{}#known\"", it.name);
+                return format!("{aggregate} AS {value}, avg({known}) AS {known}");
+            }
             if it.measure.is_amount() || !is_protected {
                 return format!("{aggregate} AS {value}");
             }
@@ -66,6 +71,19 @@ impl Compiler<'_> {
         Ok(vec![grouped(values, ""), people])
     }
 
+    /// For a sum, a column that is 0 in a row that counts and lacks its value, and 1 in the others that count.
+    fn known(&self, base: &Base<'_>, condition: &str, value: &str) -> Option<String> {
+        let is_empty = join(self.summed(base), " OR ", |column| {
+            format!("\"{}\".{} IS NULL", base.fact_name, identifier(&column))
+        });
+        (!is_empty.is_empty()).then(|| {
+            format!(
+                "CASE WHEN {condition} THEN (CASE WHEN {value} IS NULL AND ({is_empty}) THEN 0 ELSE 1 END)::DOUBLE END AS \"{}#known\"",
+                base.name
+            )
+        })
+    }
+
     /// The fact's rows in each window, with their group and their value for each measure.
     fn rows(&mut self, bases: &[Base<'_>]) -> Result<String, String> {
         let Base { fact_name: name, fact, .. } = bases[0];
@@ -75,6 +93,7 @@ impl Compiler<'_> {
         for base in bases {
             let (condition, value) = operands(&mut scope, base)?;
             columns.push(format!("CASE WHEN {condition} THEN {value} END AS \"{}\"", base.name));
+            columns.extend(self.known(base, &condition, &value));
             conditions.push(condition);
         }
         filters.push(format!("({})", conditions.join(" OR ")));

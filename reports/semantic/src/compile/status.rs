@@ -6,7 +6,7 @@ use super::{Check, Compiler};
 use crate::lexer::{join, literal};
 use crate::model::{Base, Timing};
 use crate::scope::{Scope, fact_of};
-use crate::{Fact, Words};
+use crate::{Aggregate, Fact, Words};
 use schema::sql::identifier;
 
 /// The statuses of a figure with their Chinese and English names. All but the last two mean NULL.
@@ -58,6 +58,23 @@ fn strict(share: &str) -> String {
 }
 
 impl Compiler<'_> {
+    /// The columns that a sum adds up and its condition does not read. Their coverage is that of each figure's own
+    /// rows, except in a protected figure, where it would describe a few people.
+    pub(super) fn summed(&self, base: &Base<'_>) -> Vec<String> {
+        if base.measure.is != Aggregate::Sum || self.is_protected(base) {
+            return Vec::new();
+        }
+        let [values, conditions] = [&base.measure.sql, &base.measure.filter].map(|sql| {
+            let mut scope = Scope::new(self.model);
+            let expanded = scope.expand(base.fact_name, sql.as_deref().unwrap_or("true"));
+            expanded.map(|_| scope.needs).unwrap_or_default()
+        });
+        let own = values.difference(&conditions).filter(|(fact, column, in_all)| {
+            fact == base.fact_name && *in_all && base.fact.expects(column)
+        });
+        own.map(|it| it.1.clone()).collect()
+    }
+
     /// The least share of rows in which a column that the measure needs is filled.
     fn coverage(&mut self, base: &Base<'_>, scope: &Scope<'_>) -> Result<String, String> {
         let mut needs: Vec<_> = scope
@@ -77,14 +94,17 @@ impl Compiler<'_> {
                 base.measure.date().is_none(),
             ));
         }
-        let mut shares = vec!["1::DOUBLE".to_owned()];
+        let (mut shares, summed) = (vec!["1::DOUBLE".to_owned()], self.summed(base));
         for (name, column, value, in_all) in needs {
             let fact = self.model.fact(name)?;
             let sql = if let Some(sql) = fact.coverage.get(column) {
                 self.sources.query(sql)?
             } else if fact.complete || fact.key.as_ref() == Some(column) {
                 continue;
-            } else if in_all && !fact.optional.contains(column) {
+            } else if in_all
+                && fact.expects(column)
+                && !(name == base.fact_name && summed.contains(column))
+            {
                 format!(
                     "SELECT count({value}) / nullif(count(*), 0) FROM {}",
                     self.sources.aliased(name)?

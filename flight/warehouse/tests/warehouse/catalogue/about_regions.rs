@@ -129,12 +129,17 @@ fn groups(district: &District, person: &Person, today: i32) -> [(&'static str, S
         Some(_) => "minority",
     };
     let class = district.household(row).and_then(|row| text(row, "assist_class"));
+    let living = match text(row, "living").or_else(|| text(district.household(row)?, "type")) {
+        _ if person.is_alone => "alone",
+        Some(_) => "not_alone",
+        None => "not_stated",
+    };
     let ability = district.level(&person.key, today);
     let has_lost_child = number(row, "bereaved_only_child") == Some(1);
     [
         ("sex", sex.to_owned()),
         ("age", age),
-        ("living", if person.is_alone { "alone" } else { "not_alone" }.to_owned()),
+        ("living", living.to_owned()),
         ("marital", text(row, "marital").unwrap_or("not_stated").to_owned()),
         ("ability", ability.map_or("not_assessed".to_owned(), |level| format!("level_{level}"))),
         ("disability", disability.to_owned()),

@@ -22,13 +22,9 @@ pub(super) async fn get(api: &Api, region: &str) -> Result<WorkOverview, Status>
         .area
         .prefixes()
         .map(|own| own.iter().fold("-".to_owned(), |all, it| all + "," + it));
+    let own = Cell::Text(own.unwrap_or_default());
     let model = Cell::text(api.replica.machine().read().scoring().assigned(Purpose::FallRisk));
-    let params = vec![
-        Cell::Text(own.unwrap_or_default()),
-        Cell::text(region),
-        model,
-        Cell::Int(DAYS.into()),
-    ];
+    let params = vec![own, Cell::text(region), model, Cell::Int(DAYS.into())];
     let answer = handlers::query::ask(api, include_str!("overview.sql"), params, now(api)).await?;
     let at = |name: &str| answer.columns.iter().position(|it| it.0 == name).unwrap_or(usize::MAX);
     let mut overview = WorkOverview::default();
@@ -57,6 +53,7 @@ pub(super) async fn get(api: &Api, region: &str) -> Result<WorkOverview, Status>
                 region: key,
                 name: text_at(row, at("name")),
                 scored: count("scored"),
+                unknown_risk: count("unknown_risk"),
                 high_risk: count("high_risk"),
                 reached: count("reached"),
                 open_tasks: count("open_tasks"),
@@ -67,6 +64,8 @@ pub(super) async fn get(api: &Api, region: &str) -> Result<WorkOverview, Status>
             }),
             _ => overview.weeks.push(WorkWeek {
                 last_day: key,
+                scored: count("scored"),
+                unknown_risk: count("unknown_risk"),
                 high_risk: count("high_risk"),
                 visits: count("visits"),
                 closed_tasks: count("closed_tasks"),

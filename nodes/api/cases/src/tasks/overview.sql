@@ -33,8 +33,7 @@ facts AS (
     UNION ALL BY NAME
     SELECT place, true AS is_alarm, closed_as, ack_s, arrive_s FROM alarms, since WHERE raised_ts >= since_ts
     UNION ALL BY NAME
-    SELECT last_day, band FROM scores, weeks
-    WHERE band IN ('high', 'very_high') AND ts < until_ts AND coalesce(next_ts >= until_ts, true)
+    SELECT last_day, band FROM scores, weeks WHERE ts < until_ts AND coalesce(next_ts >= until_ts, true)
     UNION ALL BY NAME
     SELECT last_day, state FROM tasks, weeks WHERE state = 'closed' AND closed_ts >= from_ts AND closed_ts < until_ts
     UNION ALL BY NAME

@@ -175,6 +175,10 @@ impl<'a> Tree<'a> {
             let residents = self.residents(&buildings);
             let alone = residents.iter().filter(|it| state.population().lives_alone(it));
             place.living_alone = Some(alone.count() as u64);
+            let unknown = residents.iter().filter(|it| {
+                !state.population().lives_alone(it) && !state.population().has_housemates(it)
+            });
+            place.living_unknown = Some(unknown.count() as u64);
             place.residents = Some(residents.len() as u64);
         }
         place

@@ -7,12 +7,12 @@ import type { Api } from "../../api/client";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { BareChart } from "../../ui/BareChart";
-import { numberOf } from "../../ui/figures";
+import { figureText, withReason } from "../../ui/figures";
 import { defineMap } from "../../ui/geometry";
 import { shortName } from "../../ui/places";
 import { colour, theme } from "../../ui/theme";
 import { opening } from "./address";
-import { figureText, withUnit } from "./keyFigures";
+import { formatOf, withUnit } from "./keyFigures";
 import type { PartsProps } from "./Ranking";
 import { layOut } from "./shapes";
 import type { Part } from "./view";
@@ -43,7 +43,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
       ),
     [parts, whole],
   );
-  const known = [...byCode.values()].flatMap((part) => numberOf(part.cell) ?? []);
+  const known = [...byCode.values()].flatMap((part) => part.cell.value ?? []);
   const [low, high] = [Math.min(...known), Math.max(...known)];
   const option = useMemo((): EChartsOption => {
     const [surface, ink, full, marked] = [
@@ -59,7 +59,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
       borderType: "dashed" as const,
     };
     const data = layout.shapes.map(([code]) => {
-      const value = numberOf(byCode.get(code)?.cell ?? {});
+      const value = byCode.get(code)?.cell.value;
       const strength = value === undefined ? 0 : high > low ? LIGHTEST + ((1 - LIGHTEST) * (value - low)) / (high - low) : 0.5;
       const fill = value === undefined ? blank : { areaColor: color.lerp(strength, [surface, full]) };
       const label = { color: strength > 0.72 ? surface : ink, textBorderColor: fill.areaColor };
@@ -83,7 +83,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
     const areCrowded = layout.dots > NAMED_DOTS_MAX;
     const areNarrow = layout.isSchematic && layout.shapes.length > WIDE_TILES_MAX;
     const fontSize = isWall ? 17 : 12;
-    const caption = ({ name, cell }: Part): string => `${areCrowded ? "" : `${shortName(name)}\n`}${figureText(figure, cell)}`;
+    const caption = ({ name, cell }: Part): string => `${areCrowded ? "" : `${shortName(name)}\n`}${figureText(cell, formatOf(figure))}`;
     const backdrop = {
       name: BACKDROP,
       silent: true,
@@ -107,13 +107,14 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
           ...(areNarrow && { width: 5.8 * fontSize, overflow: "truncate" }),
         },
         labelLayout: { hideOverlap: true },
-        tooltip: { formatter: words(({ name, cell }) => `${name}\n${withUnit(figure, cell)}`) },
+        tooltip: { formatter: words(({ name, cell }) => `${name}\n${withReason(cell, withUnit(figure))}`) },
         data: [...data, backdrop],
       },
     };
     // The colours depend on the mode.
   }, [layout, byCode, figure, current, isWall, low, high, mode]);
-  const blanks = new Set([...byCode.values()].flatMap(({ cell }) => (numberOf(cell) === undefined ? figureText(figure, cell) : [])));
+  const blanks = new Set([...byCode.values()].flatMap(({ cell }) => (cell.value === undefined ? figureText(cell) : [])));
+  const gaps = new Set([...byCode.values()].flatMap(({ cell }) => (cell.status === "partial" ? cell.reason : [])));
   const toOpen = (code: string): Api["Place"] | undefined => (byCode.get(code)?.isMissing ? undefined : byCode.get(code)?.place);
   const unplaced = byCode.size - layout.shapes.length;
   return (
@@ -131,7 +132,7 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
       <p className="overview-legend">
         {high > low && (
           <span>
-            {figureText(figure, { value: low })} <i className="overview-scale" /> {withUnit(figure, { value: high })}
+            {formatOf(figure)(low)} <i className="overview-scale" /> {withUnit(figure)(high)}
           </span>
         )}
         {known.length < byCode.size && (
@@ -139,7 +140,8 @@ export default function PlaceMap({ parts, figure, current, address, whole, onInt
             <i className="overview-blank" /> {[...blanks].join(t("、", ", "))}
           </span>
         )}
-        {low === 0 && <span>{t("0 也可能是尚未导入名单", "0 may mean that no list is imported")}</span>}
+        {gaps.size > 0 && <span>* {[...gaps].join(t("；", "; "))}</span>}
+        {low === 0 && figure.ifZero && <span>{figure.ifZero}</span>}
         {layout.isSchematic && (
           <span>{t("尚未导入边界，方块不代表实际位置", "No outlines are loaded, so the tiles do not show real positions")}</span>
         )}

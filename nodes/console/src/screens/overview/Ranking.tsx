@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
-import { numberOf } from "../../ui/figures";
+import { FigureReason, FigureValue } from "../../ui/FigureValue";
 import { shortName } from "../../ui/places";
 import { opening, type Address } from "./address";
-import { figureText, type KeyFigure } from "./keyFigures";
+import { formatOf, type KeyFigure } from "./keyFigures";
 import type { Part } from "./view";
 
 export interface PartsProps {
@@ -19,7 +19,7 @@ export interface PartsProps {
 
 /** Everything that a click on the map does can be done here too. */
 export function Ranking({ parts, figure, current, address, onIntent }: PartsProps): ReactNode {
-  const values = parts.map((part) => (part.place ? numberOf(part.cell) : undefined));
+  const values = parts.map((part) => (part.place ? part.cell.value : undefined));
   const largest = values[0] || 1;
   return (
     <ol className="overview-ranking overview-scroll" tabIndex={address.isWall ? 0 : undefined}>
@@ -34,7 +34,8 @@ export function Ranking({ parts, figure, current, address, onIntent }: PartsProp
             <span className="overview-bar">
               <span style={{ width: `${(100 * Math.max(value ?? 0, 0)) / largest}%` }} />
             </span>
-            <span className={value === undefined ? "numeric text-body-secondary" : "numeric"}>{figureText(figure, cell)}</span>
+            <FigureReason figure={cell} />
+            <FigureValue figure={cell} format={formatOf(figure)} className="numeric" />
           </>
         );
         const isCurrent = place?.code === current || undefined;

@@ -1,16 +1,17 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { locale, t } from "../../i18n";
-import { cellText, headingOf, namedRows, numberOf, type Cell, type NamedRow } from "../../ui/figures";
+import { namedRows, unknownFigure, withReason, type Figure, type NamedRow } from "../../ui/figures";
+import { FigureReason, FigureValue } from "../../ui/FigureValue";
 import { percent } from "../../ui/format";
 import { Sparkline } from "../../ui/Sparkline";
 import type { Address } from "./address";
-import { figureText, KEY_FIGURES, RESIDENTS, RESIDENTS_ALONE, type KeyFigure } from "./keyFigures";
-import { countOf, totalOf, type Answers, type View } from "./view";
+import { formatOf, KEY_FIGURES, RESIDENTS, RESIDENTS_ALONE, type KeyFigure } from "./keyFigures";
+import { countOf, totalFigure, type Answers, type View } from "./view";
 
 /** A month that has only begun is left out. */
 function Months({ months, figure: { measure, isFlow } }: { months: NamedRow[]; figure: KeyFigure }): ReactNode {
-  const values = months.map((month) => (month(`${measure}_status`).value === "ok" ? numberOf(month(measure)) : undefined));
+  const values = months.map((month) => month.figure(measure)).map(({ status, value }) => (status === "ok" ? value : undefined));
   return <Sparkline values={values} fromZero={isFlow} />;
 }
 
@@ -18,11 +19,12 @@ const monthName = (day = ""): string => day && new Date(day).toLocaleDateString(
 
 function comparison(figure: KeyFigure, month: NamedRow | undefined, isRounded = false): string {
   if (!month) return "";
-  const change = numberOf(month(`${figure.measure}_change`));
-  const before = month(`${figure.measure}_previous`);
-  // The change between two rounded figures is mostly their rounding.
-  const about = isRounded && numberOf(before) !== undefined ? "≈" : "";
-  if (change === undefined || isRounded) return `${t("上月", "Month before:")} ${about}${figureText(figure, before)}`;
+  const [change, before] = [month.figure(`${figure.measure}_change`).value, month.figure(`${figure.measure}_previous`)];
+  // The change between two rounded or incomplete figures is mostly their error.
+  if (change === undefined || isRounded || before.status !== "ok") {
+    const reason = before.status === "partial" ? t("不完整", "incomplete") : "";
+    return `${t("上月", "Month before:")} ${withReason({ ...before, isRounded, reason }, formatOf(figure))}`;
+  }
   if (change === 0) return t("与上月持平", "Same as the month before");
   const size = `${change > 0 ? "▲" : "▼"} ${Math.abs(change) < 0.0005 ? `< ${percent(0.001)}` : percent(Math.abs(change))}`;
   return t(`较上月 ${size}`, `${size} in a month`);
@@ -30,27 +32,23 @@ function comparison(figure: KeyFigure, month: NamedRow | undefined, isRounded = 
 
 interface TileProps {
   figure: KeyFigure;
-  cell: Cell;
+  cell: Figure;
   isChosen: boolean;
   address: Address;
   span?: string;
-  /** It is rounded, and the figures beside it are not. */
-  isRough?: boolean;
   note?: string;
   children?: ReactNode;
 }
 
-function Tile({ figure, cell, isChosen, address, span, isRough, note, children }: TileProps): ReactNode {
-  const isKnown = numberOf(cell) !== undefined;
+function Tile({ figure, cell, isChosen, address, span, note, children }: TileProps): ReactNode {
+  const className = cell.value === undefined ? "overview-value overview-absent" : "overview-value";
   const content = (
     <>
       <span className="overview-caption">
         {figure.title} {span && <small>{span}</small>}
       </span>
-      <span className={isKnown ? "overview-value" : "overview-value overview-absent"}>
-        {isKnown && isRough && "≈"}
-        {figureText(figure, cell)} {isKnown && <small>{figure.unit}</small>}
-      </span>
+      <FigureValue figure={cell} format={formatOf(figure)} unit={figure.unit} className={className} />
+      {cell.status !== "hidden" && <FigureReason figure={cell} />}
       <span className="overview-note">{note}</span>
       {children}
     </>
@@ -78,7 +76,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
             key={figure.measure}
             figure={figure}
             address={address}
-            cell={{ value: grid && countOf(grid, figure) }}
+            cell={grid ? countOf(grid, figure) : unknownFigure()}
             isChosen={isAlone === (figure === RESIDENTS_ALONE)}
           />
         ))}
@@ -90,15 +88,11 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
       {KEY_FIGURES.map((figure) => {
         const [figures, past] = [answers[figure.measure], trend?.[figure.measure]];
         if (!figures) return null;
-        const [total, months, status] = [totalOf(figures), past ? namedRows(past) : [], `${figure.measure}_status`];
+        const [cell, months] = [totalFigure(answers, figure), past ? namedRows(past) : []];
         // The line above the tiles gives the day of the first. Any other span is named here.
         const month = monthName(figures.parameters.until);
-        const isRough = figures.protected && !answers.elders?.protected;
-        const span = figure.isFlow || isRough ? month : undefined;
-        const cell = total?.(figure.measure) ?? { isHidden: figures.protected };
-        const reason = total && !cell.isHidden ? cellText(total(status), headingOf(figures, status)) : "";
-        const refusal = figures.columns.length === 0 && t("有区未发布此类数据", "A district withholds it");
-        const caveat = numberOf(cell) === 0 && figure.ifZero;
+        const span = figure.isFlow || cell.isRounded ? month : undefined;
+        const caveat = cell.value === 0 && figure.ifZero;
         return (
           <Tile
             key={figure.measure}
@@ -107,8 +101,7 @@ export function Tiles({ view, trend, address }: { view: View; trend?: Answers; a
             cell={cell}
             isChosen={figure === address.figure}
             span={span}
-            isRough={isRough}
-            note={numberOf(cell) === undefined ? refusal || reason : caveat || comparison(figure, months.at(-1), past?.protected)}
+            note={cell.value === undefined ? "" : caveat || comparison(figure, months.at(-1), past?.protected)}
           >
             <Months months={months} figure={figure} />
           </Tile>

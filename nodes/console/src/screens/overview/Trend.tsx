@@ -3,9 +3,9 @@ import { useMemo, type ReactNode } from "react";
 import type { Api } from "../../api/client";
 import { t } from "../../i18n";
 import { Chart } from "../../ui/Chart";
-import { cellText, headingOf, namedRows, numberOf } from "../../ui/figures";
+import { namedRows, withReason } from "../../ui/figures";
 import { Empty } from "../../ui/layout";
-import { figureText, withUnit, type KeyFigure } from "./keyFigures";
+import { formatOf, withUnit, type KeyFigure } from "./keyFigures";
 
 /** A figure by month: a line for people, and bars for what a month adds up. A month that is not whole is pale. */
 export default function Trend({
@@ -18,17 +18,10 @@ export default function Trend({
   isWall: boolean;
 }): ReactNode {
   const months = useMemo(() => {
-    const status = `${figure.measure}_status`;
     return namedRows(trend).map((month) => {
-      const [name, cell, isWhole] = [String(month("period").value), month(figure.measure), month(status).value === "ok"];
-      const reason = cellText(month(status), headingOf(trend, status));
-      return {
-        name,
-        value: numberOf(cell),
-        isWhole,
-        reason,
-        text: `${name}: ${withUnit(figure, cell)}${isWhole ? "" : ` (${reason})`}`,
-      };
+      const [name, cell] = [String(month("period").value), month.figure(figure.measure)];
+      const text = `${name}: ${withReason(cell, withUnit(figure))}`;
+      return { name, value: cell.value, isWhole: cell.status === "ok", reason: cell.reason, text };
     });
   }, [trend, figure]);
   const option = useMemo((): EChartsOption => {
@@ -43,7 +36,7 @@ export default function Trend({
         scale: !figure.isFlow,
         minInterval: 1,
         splitNumber: 3,
-        axisLabel: { fontSize, formatter: (value: number) => figureText(figure, { value }) },
+        axisLabel: { fontSize, formatter: formatOf(figure) },
       },
       series: figure.isFlow ? { type: "bar", data } : { type: "line", data, symbol: "circle", symbolSize: 5 },
     };
@@ -53,8 +46,13 @@ export default function Trend({
   }
   const label = `${figure.title}. ${months.map((month) => month.text).join("; ")}`;
   return (
-    <div className="overview-canvas">
-      <Chart label={label} option={option} height="100%" />
-    </div>
+    <>
+      <div className="overview-canvas">
+        <Chart label={label} option={option} height="100%" />
+      </div>
+      {months.some(({ isWhole, value }) => !isWhole && value !== undefined) && (
+        <p className="overview-legend">{t("浅色的月份不完整", "A pale month is incomplete")}</p>
+      )}
+    </>
   );
 }

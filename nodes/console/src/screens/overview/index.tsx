@@ -11,6 +11,7 @@ import { can, session, startExhibition } from "../../api/session";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { ActionButton } from "../../ui/actions";
+import { reasonsOf } from "../../ui/figures";
 import { dateTime, time } from "../../ui/format";
 import { Dialog, Empty, Page, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
@@ -19,7 +20,8 @@ import { WorkTiles } from "../tasks/WorkOverview";
 import { opening, useAddress, type Address } from "./address";
 import { Board } from "./Board";
 import { districtName, districtsOf } from "./city";
-import { refreshEvery, viewQuery, type View } from "./view";
+import { KEY_FIGURES } from "./keyFigures";
+import { rank, refreshEvery, totalFigure, viewQuery, type View } from "./view";
 
 const TITLE = t("驾驶舱", "Overview");
 const CITY = t("全市", "Whole city");
@@ -82,16 +84,30 @@ function Trail({ path, address }: { path: Api["Place"][]; address: Address }): R
   );
 }
 
+/** For each key figure that is not complete, why, and in which of the place's parts. */
+function gapsOf(view: View): string[] {
+  const { answers } = view;
+  if (!answers) return [];
+  return KEY_FIGURES.flatMap((key) => {
+    const total = totalFigure(answers, key);
+    if (total.status === "ok" || total.status === "hidden") return [];
+    const ranked = rank(view, key);
+    const parts = ranked.figure === key ? ranked.parts.filter(({ cell }) => cell.status !== "hidden" && cell.reason !== total.reason) : [];
+    const own = reasonsOf(parts.map(({ name, cell }) => [name, cell]));
+    return [[...reasonsOf([[key.title, total]]), ...own].join(t("；", "; "))].filter(Boolean);
+  });
+}
+
 /** How current and how exact the figures are. */
 function Basis({ view, readAtMs, isWall }: { view: View; readAtMs: number; isWall: boolean }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const answers = Object.values(view.answers ?? {});
   const day = answers[0]?.parameters.until;
   const rounding = answers[0]?.protected
-    ? t("人数向下取整到十，不足 10 人的组不予显示", "counts are rounded down to tens, and groups under ten are hidden")
+    ? t("人数向下取整到十，≈ 为约数，不足 10 人的组不予显示", "people are rounded down to tens, ≈ is approximate, and groups under ten are hidden")
     : answers.some((answer) => answer.protected) && t("≈ 表示已结束月份的约数", "≈ marks a rounded figure of a finished month");
   const readAt = time(readAtMs * 1000);
-  const warnings = [...new Set(answers.flatMap((answer) => answer.warnings))];
+  const warnings = [...gapsOf(view), ...new Set(answers.flatMap((answer) => answer.warnings))];
   const missing = districtsOf(view.answers).filter(({ state }) => state === "missing");
   const leftOut = missing.map((each) => districtName(view.parts, each)).join(t("、", ", "));
   const gaps = t("部分数据缺失或过期", "Some data are missing or stale");

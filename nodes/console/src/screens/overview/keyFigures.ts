@@ -1,7 +1,6 @@
 /** The figures that the overview shows. Each is a measure of the metrics layer. */
 
 import { t } from "../../i18n";
-import { cellText, numberOf, type Cell } from "../../ui/figures";
 import { compact, number } from "../../ui/format";
 
 export interface KeyFigure {
@@ -49,12 +48,9 @@ export const RESIDENTS_ALONE: KeyFigure = { ...ALONE, title: t("独居居民", "
 
 export const keyFigure = (measure: string | null): KeyFigure => KEY_FIGURES.find((each) => each.measure === measure) ?? ELDERS;
 
-/** A figure without its unit. Money is shortened. */
-export function figureText(figure: KeyFigure, cell: Cell): string {
-  const value = numberOf(cell);
-  return value === undefined ? cellText(cell) : figure.isMoney ? compact(value / 100) : number(value);
-}
+/** Writes a number without its unit. Money is shortened. */
+export const formatOf = ({ isMoney }: KeyFigure): ((value: number) => string) => (isMoney ? (fen) => compact(fen / 100) : number);
 
-export function withUnit(figure: KeyFigure, cell: Cell): string {
-  return `${figureText(figure, cell)} ${numberOf(cell) === undefined ? "" : figure.unit}`.trim();
+export function withUnit(figure: KeyFigure): (value: number) => string {
+  return (value) => `${formatOf(figure)(value)} ${figure.unit}`.trim();
 }

@@ -4,7 +4,7 @@ import { ApiError, json, post, rpc, type Api } from "../../api/client";
 import { queries } from "../../api/queries";
 import { can, session } from "../../api/session";
 import { language, t } from "../../i18n";
-import { namedRows, numberOf, type Cell, type NamedRow } from "../../ui/figures";
+import { hiddenFigure, knownFigure, namedRows, unknownFigure, type Figure, type NamedRow } from "../../ui/figures";
 import { contains, isRegion, isWholeCity, kindOf, listParts, ownRegions, placeName } from "../../ui/places";
 import { districtsOf, MISSING, withDistricts } from "./city";
 import { KEY_FIGURES, RESIDENTS, RESIDENTS_ALONE, type KeyFigure } from "./keyFigures";
@@ -105,32 +105,54 @@ export function trendQuery(region: string) {
 }
 
 /** The row of the whole place. */
-export function totalOf(figures: Api["Figures"] | undefined): NamedRow | undefined {
+function totalOf(figures: Api["Figures"] | undefined): NamedRow | undefined {
   return figures && namedRows(figures).find((row) => row("is_total").value !== false);
+}
+
+/** The counts of people in a rounded answer are plain multiples of ten. Any other rounded figure is marked. */
+export function figureIn(answers: Answers, row: NamedRow, { measure, isFlow }: KeyFigure): Figure {
+  const isRounded = answers[measure]?.protected && (isFlow || !answers.elders?.protected);
+  return { ...row.figure(measure), isRounded };
+}
+
+/** A key figure of the whole place. */
+export function totalFigure(answers: Answers, key: KeyFigure): Figure {
+  const figures = answers[key.measure];
+  const total = totalOf(figures);
+  if (!figures?.columns.length) return unknownFigure(t("有区未发布此类数据", "A district withholds it"));
+  if (!total) return figures.protected ? hiddenFigure() : unknownFigure();
+  const figure = figureIn(answers, total, key);
+  const lacksDistrict = figure.status === "ok" && districtsOf(answers).some(({ state }) => state === "missing");
+  return lacksDistrict ? { ...knownFigure(figure.value, t("有区缺报", "a district is missing")), isRounded: figure.isRounded } : figure;
 }
 
 export interface Part {
   /** Absent for people whose place is not in the register. */
   place?: Api["Place"];
   name: string;
-  cell: Cell;
+  cell: Figure;
   /** It is a district that has not published, so it cannot be opened. */
   isMissing?: boolean;
 }
 
-export const countOf = (place: Api["Place"], figure: KeyFigure): number | undefined =>
-  figure.measure === RESIDENTS_ALONE.measure ? place.living_alone : place.residents;
+/** The residents of a grid or building, or those of them who live alone. */
+export function countOf({ residents, living_alone, living_unknown = 0 }: Api["Place"], figure: KeyFigure): Figure {
+  if (figure.measure !== RESIDENTS_ALONE.measure) return knownFigure(residents);
+  const gap = living_unknown > 0 && t(`${living_unknown} 人居住状况不详`, `living arrangement of ${living_unknown} unknown`);
+  return gap && living_unknown === residents ? unknownFigure(gap) : knownFigure(living_alone, gap);
+}
 
 /** The parts of a view with the figure that they are compared by, the largest first. */
 export function rank(view: View, chosen: KeyFigure): { figure: KeyFigure; parts: Part[] } {
-  const [{ places }, figures] = [view.parts, view.answers?.[chosen.measure]];
-  const size = (part: Part): number => (part.place ? (numberOf(part.cell) ?? -1) : -2);
+  const [{ places }, answers = {}] = [view.parts, view.answers];
+  const figures = answers[chosen.measure];
+  const size = (part: Part): number => (part.place ? (part.cell.value ?? -1) : -2);
   const sorted = (parts: Part[]): Part[] => parts.sort((a, b) => size(b) - size(a));
   if (!figures || !places.some(isRegion)) {
     const figure = chosen.measure === RESIDENTS_ALONE.measure ? RESIDENTS_ALONE : RESIDENTS;
     return {
       figure,
-      parts: sorted(places.map((place) => ({ place, name: placeName(place), cell: { value: countOf(place, figure) } }))),
+      parts: sorted(places.map((place) => ({ place, name: placeName(place), cell: countOf(place, figure) }))),
     };
   }
   const rows = new Map(
@@ -138,20 +160,23 @@ export function rank(view: View, chosen: KeyFigure): { figure: KeyFigure; parts:
       .filter((row) => !row("is_total").value)
       .map((row) => [row("region").value, row]),
   );
-  // A place without a row has nobody, or too few to tell.
-  const total = totalOf(figures)?.(chosen.measure) ?? {};
-  const absent: Cell = total.value === undefined && !total.isHidden ? {} : figures.protected ? { isHidden: true } : { value: 0 };
+  // A place without a row has no homes in the register, or too few people to tell.
+  const total = totalFigure(answers, chosen);
+  const absent = total.status === "unknown" ? total : figures.protected ? hiddenFigure() : unknownFigure(t("没有名单", "no list"));
   const parts = places.map((place): Part => {
     const within = districtsOf(view.answers).filter(({ district }) => contains(place, district));
     const isMissing = within.length > 0 && within.every(({ state }) => state === "missing");
-    const found = rows.get(place.code)?.(chosen.measure) ?? absent;
+    const row = rows.get(place.code);
+    const found = row ? figureIn(answers, row, chosen) : absent;
     // A warning names a district that has not published one of the inputs, which then counts to zero.
     const isInDoubt = found.value === 0 && within.some(({ district }) => figures.warnings.join().includes(district));
-    return { place, name: placeName(place), cell: isMissing ? { value: MISSING } : isInDoubt ? {} : found, isMissing };
+    const cell = isMissing ? unknownFigure("", MISSING) : isInDoubt ? unknownFigure(t("未发布", "not published")) : found;
+    return { place, name: placeName(place), cell, isMissing };
   });
   for (const [code, row] of rows) {
-    if (numberOf(row(chosen.measure)) && places.every((place) => place.code !== code)) {
-      parts.push({ name: String(row("region_name").value ?? t("地区不详", "Place unknown")), cell: row(chosen.measure) });
+    const cell = figureIn(answers, row, chosen);
+    if (cell.value && places.every((place) => place.code !== code)) {
+      parts.push({ name: String(row("region_name").value ?? t("地区不详", "Place unknown")), cell });
     }
   }
   return { figure: chosen, parts: sorted(parts) };

@@ -1,3 +1,4 @@
+import { useQuery } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
 import { rpcFile, type Api } from "../../api/client";
@@ -7,6 +8,7 @@ import { session } from "../../api/session";
 import { language, t } from "../../i18n";
 import { ActionButton, announce } from "../../ui/actions";
 import { date } from "../../ui/format";
+import { partsQuery, placeName } from "../../ui/places";
 import type { Values } from "./address";
 import { ScheduleDialog } from "./Schedules";
 import { splitTitle } from "./words";
@@ -16,6 +18,8 @@ const FORMATS = [
   ["pdf", "PDF"],
   ["csv", "CSV"],
 ] as const;
+/** Of a parameter in a file's name. */
+const VALUE_CHARS_MAX = 20;
 
 /** A file has no place for a note on rows that are left out, so its name says it. */
 async function download(
@@ -32,7 +36,12 @@ export function Exports({ report, parameters }: { report: Api["ReportEntry"]; pa
   const [isScheduling, setScheduling] = useState(false);
   const small = { size: "sm", variant: "secondary" } as const;
   const [subject, variant] = splitTitle(report);
-  const title = t(report.title_zh, report.title);
+  const { region = "", ...others } = parameters;
+  const place = useQuery({ ...partsQuery(region), enabled: /^\d+$/.test(region) }).data?.path.at(-1);
+  const values = Object.values(others).map((value) => value.slice(0, VALUE_CHARS_MAX).replace(/[^\p{L}\p{N}.-]/gu, "_"));
+  const scope = [region && (place ? placeName(place) : region), ...values].filter(Boolean).join(" ");
+  const scoped = (name: string): string => (scope ? `${name} (${scope})` : name);
+  const title = scoped(t(report.title_zh, report.title));
   return (
     <>
       {FORMATS.map(([format, name]) => (
@@ -43,7 +52,7 @@ export function Exports({ report, parameters }: { report: Api["ReportEntry"]; pa
       {variant && (
         <ActionButton
           {...small}
-          run={() => download({ report_id: report.family, parameters, format: "xlsx", family: true }, subject)}
+          run={() => download({ report_id: report.family, parameters, format: "xlsx", family: true }, scoped(subject))}
         >
           {t("导出整套工作簿", "Export the family")}
         </ActionButton>

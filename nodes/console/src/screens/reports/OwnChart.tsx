@@ -6,7 +6,7 @@ import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
 import { language, t } from "../../i18n";
 import { Chart } from "../../ui/Chart";
-import { cellText, headingOf, namedRows, numberOf, type NamedRow } from "../../ui/figures";
+import { cellText, headingOf, namedRows, reasonsOf, type NamedRow } from "../../ui/figures";
 import { FigureNotes, FiguresTable } from "../../ui/FiguresTable";
 import { compact, percent } from "../../ui/format";
 import { Empty } from "../../ui/layout";
@@ -28,7 +28,7 @@ function axesOf({ periods, level, by = "" }: Values): string[] {
   return [periods ? "period" : "", level ? "region" : "", ...by.split(",")].filter(Boolean);
 }
 
-function plot(figures: Api["Figures"], chart: Values): { option: EChartsOption; notes: string[]; isBlank: boolean } {
+function plot(figures: Api["Figures"], chart: Values): { option: EChartsOption; notes: string[]; reasons: string[]; isBlank: boolean } {
   const { measures: measure = "", draw } = chart;
   const [x = "period", split] = axesOf(chart);
   const heading = headingOf(figures, measure);
@@ -36,7 +36,7 @@ function plot(figures: Api["Figures"], chart: Values): { option: EChartsOption; 
   /** The values of a column in the node's order. Of too many, those with the largest figures are kept. */
   function groups(column: string, max: number, byFigure: boolean): { keys: unknown[]; left: number } {
     const sizes = new Map<unknown, number>();
-    for (const row of rows) sizes.set(row(column).value, (sizes.get(row(column).value) ?? 0) + (numberOf(row(measure)) ?? 0));
+    for (const row of rows) sizes.set(row(column).value, (sizes.get(row(column).value) ?? 0) + (row.figure(measure).value ?? 0));
     const largest = [...sizes]
       .sort((a, b) => b[1] - a[1])
       .slice(0, max)
@@ -54,7 +54,7 @@ function plot(figures: Api["Figures"], chart: Values): { option: EChartsOption; 
   const across = split ? groups(split, SERIES_MAX, false) : { keys: [undefined], left: 0 };
   const rowAt = (key: unknown, part: unknown): NamedRow | undefined =>
     rows.find((row) => row(x).value === key && (!split || row(split).value === part));
-  const isPartial = (row?: NamedRow): boolean => x === "period" && row?.(`${measure}_status`).value === "partial";
+  const isPartial = (row?: NamedRow): boolean => row?.figure(measure).status === "partial";
   const series = across.keys.map((part): SeriesOption => ({
     type: draw === "line" || (!draw && x === "period") ? "line" : "bar",
     name: split ? name(split)(part) : heading?.title,
@@ -62,7 +62,7 @@ function plot(figures: Api["Figures"], chart: Values): { option: EChartsOption; 
     data: along.keys
       .map((key) => rowAt(key, part))
       .map((row) => ({
-        value: row && numberOf(row(measure)),
+        value: row?.figure(measure).value,
         itemStyle: { opacity: isPartial(row) ? 0.45 : 1 },
       })),
   }));
@@ -76,16 +76,17 @@ function plot(figures: Api["Figures"], chart: Values): { option: EChartsOption; 
     yAxis: { type: "value", minInterval: heading?.type === "integer" ? 1 : 0, axisLabel: { formatter: short } },
     series,
   };
-  const blanks = rows.filter((row) => numberOf(row(measure)) === undefined).length;
+  const blanks = rows.filter((row) => row.figure(measure).value === undefined).length;
   const left = along.left + across.left;
   const notes = [
     heading?.title,
     x !== "period" && rows[0] && `${rows[0]("period_start").value} – ${rows[0]("period_end").value}`,
-    rows.some(isPartial) && t("浅色为未满的一期", "A pale period is incomplete"),
+    rows.some(isPartial) && t("浅色的数字不完整", "A pale figure is incomplete"),
     blanks > 0 && t(`${blanks} 个数字不详或不予显示，未画出`, `${blanks} figures are unknown or hidden, and not drawn`),
     left > 0 && t(`较小的 ${left} 组未画出，见表格`, `${left} smaller groups are only in the table`),
   ];
-  return { option, notes: notes.filter((note) => typeof note === "string"), isBlank: blanks === rows.length };
+  const reasons = reasonsOf(rows.map((row) => [name(x)(row(x).value), row.figure(measure)]));
+  return { option, reasons, notes: notes.filter((note) => typeof note === "string"), isBlank: blanks === rows.length };
 }
 
 const slanted = (names: string[]) => ({
@@ -96,7 +97,7 @@ const slanted = (names: string[]) => ({
 });
 
 function Drawn({ figures, chart, height }: { figures: Api["Figures"]; chart: Values; height: number }): ReactNode {
-  const { option, notes, isBlank } = useMemo(() => plot(figures, chart), [figures, chart]);
+  const { option, notes, reasons, isBlank } = useMemo(() => plot(figures, chart), [figures, chart]);
   const omit = ["period_start", "period_end", "region"];
   if (chart.draw === "table") return <FiguresTable label={figures.title} figures={figures} omit={omit} />;
   return (
@@ -114,6 +115,11 @@ function Drawn({ figures, chart, height }: { figures: Api["Figures"]; chart: Val
         />
       )}
       <p className="form-text mb-1">{notes.join(" · ")}</p>
+      {reasons.map((reason) => (
+        <p key={reason} className="form-text text-warning-emphasis my-1">
+          {reason}
+        </p>
+      ))}
       <details>
         <summary>{t("查看数字", "Show the numbers")}</summary>
         <FiguresTable label={figures.title} figures={{ ...figures, warnings: [], protected: false }} omit={omit} />

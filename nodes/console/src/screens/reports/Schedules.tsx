@@ -15,7 +15,7 @@ import { partsQuery, placeName } from "../../ui/places";
 import { Table } from "../../ui/Table";
 import { addressOf, reportAddress, type Values } from "./address";
 import { Section } from "./Section";
-import type { Choices } from "./words";
+import { describe, type Choices } from "./words";
 
 type Schedule = Api["ReportSchedule"];
 
@@ -114,6 +114,18 @@ function Region({ code }: { code: string }): ReactNode {
   return code ? (place ? placeName(place) : code) : t("全部", "All");
 }
 
+/** The parameters besides the place, by their labels. */
+function Settings({ schedule: { report_id, parameters, title } }: { schedule: Schedule }): ReactNode {
+  const given = Object.entries(parameters).filter(([name]) => name !== "region");
+  const form = useRpc("Reports/Describe", { report_id }, { enabled: given.length > 0 && title !== "", staleTime: 300_000 }).data;
+  const settings = given.map(([name, value]) => {
+    const parameter = form?.parameters.find((it) => it.name === name);
+    const { label, choices } = parameter ? describe(report_id, parameter) : { label: name, choices: [] };
+    return `${label}${t("：", ": ")}${choices.find(([code]) => code === value)?.[1] ?? value}`;
+  });
+  return settings.join(t("；", "; ")) || t("默认", "Default");
+}
+
 function column(title: string, cell: (schedule: Schedule) => ReactNode) {
   return { title, cell };
 }
@@ -123,6 +135,7 @@ const COLUMNS = [
     it.title ? <Link to={reportAddress(it.report_id, it.parameters)}>{titleOf(it)}</Link> : titleOf(it),
   ),
   column(t("地区", "Place"), (it) => <Region code={it.parameters.region ?? ""} />),
+  column(t("条件", "Parameters"), (it) => <Settings schedule={it} />),
   column(t("频率", "When"), (it) => inWords(it.schedule)),
   column(t("下一期", "Next edition"), (it) => dateTime(it.next_us)),
   column(t("操作", "Actions"), ({ schedule_id, title }) => (

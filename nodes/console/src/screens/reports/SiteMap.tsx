@@ -7,9 +7,8 @@ import type { Api } from "../../api/client";
 import { t } from "../../i18n";
 import { useStore } from "../../store";
 import { Chart } from "../../ui/Chart";
-import { cellText, namedRows, numberOf, type NamedRow } from "../../ui/figures";
+import { cellText, figureText, namedRows, type NamedRow } from "../../ui/figures";
 import { circle, defineMap, extent, parseOutline, rectangle, type Point, type Shape } from "../../ui/geometry";
-import { number } from "../../ui/format";
 import { Empty } from "../../ui/layout";
 import { inLanguage, placeName, shortName } from "../../ui/places";
 import { colour, theme } from "../../ui/theme";
@@ -37,7 +36,7 @@ export function SiteMap({ plan, parts, onPoint }: Props): ReactNode {
   const mode = useStore(theme);
   const option = useMemo((): EChartsOption | undefined => {
     const sites = namedRows(plan).flatMap((row) => {
-      const [lon, lat] = [numberOf(row("lon")), numberOf(row("lat"))];
+      const [lon, lat] = [row.figure("lon").value, row.figure("lat").value];
       return lon === undefined || lat === undefined ? [] : [{ row, point: [lon, lat] as Point, status: row("status").value }];
     });
     const places = [...parts.path, ...parts.places].flatMap((place) => {
@@ -57,7 +56,7 @@ export function SiteMap({ plan, parts, onPoint }: Props): ReactNode {
       return tint ? [{ name: `reach ${at}`, shape: circle(point, radius, aspect), tint }] : [];
     });
     const describe = (row: NamedRow): string =>
-      `${cellText(row("name"))}\n${t("容量", "Places")} ${number(numberOf(row("capacity")))}\n${t("服务人数", "People served")} ${number(numberOf(row("served")))}`;
+      `${cellText(row("name"))}\n${t("容量", "Places")} ${figureText(row.figure("capacity"))}\n${t("服务人数", "People served")} ${figureText({ ...row.figure("served"), isRounded: plan.protected })}`;
     const series = STATUSES.map(({ code, tint, ...marks }): ScatterSeriesOption => {
       const own = sites.filter(({ status }) => status === code);
       return {

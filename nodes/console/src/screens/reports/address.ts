@@ -1,4 +1,5 @@
 import { useLocation, useSearchParams } from "wouter";
+import { Store } from "../../store";
 import type { Draft } from "../../ui/forms";
 import { hasSeveralRegions, ownRegions } from "../../ui/places";
 
@@ -27,3 +28,6 @@ export function useFilters(options?: { replace: boolean }): Draft & { change: (c
 export function withRegion(parameters: Values): Values {
   return hasSeveralRegions() && !parameters.region ? { ...parameters, region: ownRegions()[0] ?? "" } : parameters;
 }
+
+/** The site plan that was open last, to which its tab leads back. */
+export const lastSitePlan = new Store("/reports/tools/sites");

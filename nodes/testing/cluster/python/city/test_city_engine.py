@@ -31,7 +31,7 @@ ON_DUCKDB = {"demand-forecast", "population-needs", "population-projection", "si
              "site-plan", "visit-routes"}
 # They compute with lists, which Ballista's executors cannot. If their inputs are empty, nothing is left of that.
 WITH_LISTS = {"evacuation", "events-daily", "hardship-unasked", "home-danger", "inspection-list", "people-groups",
-              "region-rollup", "report-burden", "subsidy-budget", "subsidy-match", "visits-due"}
+              "region-rollup", "report-burden", "site-coverage", "subsidy-budget", "subsidy-match", "visits-due"}
 # Where a plain translation would give another value. `n` is -3 to 4, `d` a day around a year's end, `s` a text or NULL.
 EXPRESSIONS = [
     "n / 2", "n // 2", "7 // n", "n % 3", "(n / 2)::INT", "(n * 0.5)::INT", "round(n / 4, 1)", "d + n::INT",

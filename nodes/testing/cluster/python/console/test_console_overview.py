@@ -214,3 +214,45 @@ def test_an_exhibition_reaches_no_person_and_no_small_group(town, browser):
     browser.reload()
     browser.see("退出展示模式")
     browser.sign_in(town, "founder", at=f"/overview?region={HAMLET}").see("老年人口\n3 人")
+
+
+def test_a_street_whose_roster_does_not_say_who_lives_alone_is_unknown_everywhere(town, browser):
+    """It adds a street, and so comes last."""
+    ridge, village = "330199003000", "330199003001"
+    Api(town).load(
+        region=[{"code12": ridge, "name": "松岭街道"}, {"code12": village, "name": "松岭村"}],
+        grid=[{"grid_id": f"{village}001", "community": village}],
+        building=[{"building_id": "ridge", "grid_id": f"{village}001"}],
+        dwelling=[{"dwelling_id": f"ridge{at}", "building_id": "ridge"} for at in range(20)],
+        household=[{"household_id": f"ridge{at}", "dwelling_id": f"ridge{at}"} for at in range(20)],
+        resident=[{"resident_key": f"ridge{at}", "household_id": f"ridge{at}", "birth_ym": "1950-01",
+                   "as_of": datetime(2025, 1, 1, tzinfo=UTC)} for at in range(20)])
+    town.wait_recorded()
+    browser.sign_in(town, "head", "director", language="en", at="/overview?figure=elders_alone")
+    assert ranking(browser, "") == [["山前街道", "24"], ["湖滨街道", "15"], ["松岭街道", "unknown"]]
+    unfilled = "incomplete: only 80–89% filled in"
+    for part in ("[data-figure=elders_alone]", ".overview-map", ".overview-ranking"):
+        browser.see(unfilled, css=part)
+    browser.see("Month before: 39 (incomplete)", css="[data-figure=elders_alone]")
+    browser.check("overview-incomplete")
+    browser.click("Some data are missing or stale")
+    browser.see(f"Living alone — {unfilled}; 松岭街道 — input missing")
+    browser.click("Close")
+
+    browser.go(f"/overview?region={ridge}")
+    ranking(browser, ridge)
+    assert tile(browser, "elders_alone") == "Living alone unknown input missing"
+    browser.see("At high risk of a fall\nunknown", css=".overview-work")
+    browser.click("Open tasks")
+    browser.see("Places, the most overdue tasks first")
+    browser.go("/reports/tools/chart?measures=elders_alone&level=street")
+    browser.see("松岭街道 — input missing", unfilled)
+
+    browser.script("""((real) => { window.fetch = async (to, ...rest) =>
+      String(to.url ?? to).endsWith('GetOverview') ? new Response('{}', {status: 500}) : real(to, ...rest) })(fetch)""")
+    browser.go(f"/overview?region={LOTUS}")
+    browser.one(".overview-work [role=alert]")
+
+    browser.sign_in(town, "founder", "owner", language="en",
+                    at=f"/overview?region={village}&grid={village}001&figure=elders_alone")
+    browser.see("unknown\nliving arrangement of 20 unknown", css="[data-figure=elders_alone]")

@@ -53,7 +53,9 @@ def test_an_analyst_finds_a_report_drills_down_exports_and_schedules_it(office, 
     browser.until(lambda: [(row["地区"], row["独居老年人（人）"]) for row in table(browser)] == shown, shown)
     browser.check("reports-table")
 
-    head, *rows = rows_of(browser.download("导出 CSV"))
+    exported = browser.download("导出 CSV")
+    assert street in exported.name and "2026-06-30" in exported.name
+    head, *rows = rows_of(exported)
     assert head[0] == "区划代码" and [tuple(row[1:3]) for row in rows] == expected
     sheet = openpyxl.load_workbook(browser.download("导出 Excel")).worksheets[0]
     assert (sheet["B2"].value, str(sheet["C2"].value)) == expected[0]
@@ -174,7 +176,7 @@ def test_the_sql_editor_runs_cancels_and_exports(office, browser):
     browser.see("只返回了前 10,000 行")
     browser.fill("SQL 语句", "SELECT disab_type FROM resident LIMIT 1")
     browser.click("运行")
-    browser.see("按空值计：resident.disab_type")
+    browser.see("结果中为空值：resident.disab_type")
     browser.fill("SQL 语句", "SELECT sex，birth_ym FROM resident")
     browser.click("运行")
     browser.see("全角标点")
@@ -192,8 +194,8 @@ def test_a_planner_tries_candidate_sites_on_the_map(office, browser):
                      organisation_place=[{"org_id": "map-canteen", **middle}])
     browser.sign_in(office, "site-planner", "planner", at="/reports/tools/sites")
     browser.fill("步行可达", "20000")
-    browser.click("更多条件")
     browser.fill("需要服务的比例", "100")
+    browser.click("更多条件")
     browser.fill("已有站点", "老年食堂")
     browser.fill("预算", "450000")
     browser.click("计算方案")
@@ -214,7 +216,13 @@ def test_a_planner_tries_candidate_sites_on_the_map(office, browser):
     assert abs(lon - middle["lon"]) < 0.1 and abs(lat - middle["lat"]) < 0.1
     assert [(plan[name]["方案"], plan[name]["服务人数"]) for name in ("东门食堂", "公园", "学校")] == [
         ("已有", "30"), ("新建", "80"), ("未入选", "0")]
+    browser.see("是估计值", "服务人数合计\n≈110", "可达老人下限")
     browser.check("reports-sites")
+    browser.click("报表目录")
+    browser.click("站点规划")
+    browser.see("公园", "学校", css="table")
+    browser.until(lambda: browser.script("document.querySelector('[href*=site-coverage][href*=candidates]') !== null"),
+                  "the coverage gets the new site")
     browser.click("移除", within="公园")
     browser.gone("公园")
     browser.click("完整报表")

@@ -110,6 +110,8 @@ def test_from_an_event_to_a_task_its_outcome_and_the_models_figure(api, browser)
     overview = api("Tasks/GetOverview")
     assert [(it.region, it.high_risk) for it in overview.places] == [(EAST[:9] + "000", 15), (WEST[:9] + "000", 2)]
     assert [(it.high_risk, it.alarms) for it in overview.weeks] == [(0, 0)] * 7 + [(17, 1)]
+    assert [it.scored > 0 for it in overview.weeks] == [False] * 7 + [True]
+    browser.see("不详", "尚无评分", css="table")
     (follow_up,) = tasks(api, about="r00")
     assert (follow_up.kind, follow_up.note) == ("follow_up", "已申请装扶手") and follow_up.retry_on
     browser.check("tasks-director")

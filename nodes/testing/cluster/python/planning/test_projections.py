@@ -84,10 +84,31 @@ def test_a_street_agrees_with_a_hand_calculation(site):
     assert {name: needs[name] for name in wanted} == pytest.approx(wanted, abs=0.8)
 
 
+def census(site, day):
+    """The simulated register lacks most younger people. Its own are passed as if they were all."""
+    ages = site.sql(f"SELECT whole_years(born, DATE '{day}') AS age, count(*) AS n FROM v_person "
+                    f"WHERE lives_here AND street LIKE '{SIMULATED}%' AND age BETWEEN 45 AND 59 GROUP BY age")
+    people = {row["age"]: row["n"] for row in ages}
+    return "census := '" + ",".join(f"{age}-{age}:{people.get(age, 0)}" for age in range(45, 60)) + "'"
+
+
+def test_what_depends_on_ages_that_the_register_lacks_is_unknown(site):
+    asked = f"region := '{SIMULATED}', on_day := '{DAY}', per := 'total'"
+
+    def known_years(report, column, more=""):
+        return site.sql(f"SELECT count({column}) AS n FROM planning.population_{report}({asked}{more})")[0]["n"]
+
+    assert [known_years("projection", it) for it in ("people", "aged_60", "aged_65", "aged_80")] == [1, 1, 6, 15]
+    assert known_years("needs", "beds") == 1
+    for report, column in (("projection", "aged_60_high"), ("needs", "beds")):
+        assert known_years(report, column, ", census := '50-59:3000'") == 11
+        assert "lacks the younger ages" in page(site, f"population-{report}", "md", region=SIMULATED)[1]
+
+
 def test_the_simulators_future_lies_in_the_interval(site):
     """Its last year is projected from the day before it. Beyond that, its people live on by its own death rates."""
     def projected(day):
-        return site.sql("FROM planning.population_projection("
+        return site.sql(f"FROM planning.population_projection({census(site, day)}, "
                         f"region := '{SIMULATED}', on_day := '{day}', per := 'total', improvement := 0) ORDER BY year")
 
     def read(name):
@@ -115,8 +136,8 @@ def test_each_streets_simulated_year_is_foreseen(site):
     dead = {row["resident_key"] for row in truth if row["died"]}
     people = site.sql(f"SELECT resident_key, street, whole_years(born, DATE '{DAY}') AS age FROM v_person")
     projected = site.sql(f"FROM planning.population_projection(region := '{SIMULATED}', "
-                         f"on_day := '{DAY - timedelta(365)}', per := 'street', improvement := 0) "
-                         f"WHERE year = {DAY.year}")
+                         f"on_day := '{DAY - timedelta(365)}', per := 'street', improvement := 0, "
+                         f"{census(site, DAY - timedelta(365))}) WHERE year = {DAY.year}")
     inside = []
     for row, age in itertools.product(projected, (60, 80)):
         came = sum(it["street"] == row["code"] and it["age"] >= age and it["resident_key"] not in dead
@@ -129,7 +150,8 @@ def test_each_streets_simulated_year_is_foreseen(site):
 def test_a_street_has_one_projection_whoever_asks(site):
     query = f"FROM planning.population_projection(on_day := '{DAY}', per := '{{}}') WHERE year = 2040 ORDER BY code"
     streets, [total] = site.sql(query.format("street")), site.sql(query.format("total"))
-    assert sum(row["people"] for row in streets) == pytest.approx(total["people"], abs=1)
+    assert sum(row["aged_80"] for row in streets) == pytest.approx(total["aged_80"], abs=1)
+    assert "people" in streets[-1] and "people" not in total, "a total is unknown if one of its streets is"
     assert site.sql(query.format("street"), site.person("local", f"analyst@{STREET}")) == streets[-1:]
 
 
@@ -158,10 +180,34 @@ def test_moving_a_candidate_shows_a_planner_no_single_home(site):
         found = rows(site, "site-plan", login=login, candidates=line, reach_m=100, min_age=0, users=100)
         return {float(row["Demand within reach"]) for row in found if re.fullmatch(r"c\d+", row["Site"])}
 
-    assert (demands(site.owner), demands(site.planner)) == ({0, 1, 102}, {0, 104.5})
+    assert (demands(site.owner), demands(site.planner)) == ({0, 1, 102}, {0, 52.25})
     for report in ("site-plan", "site-demand", "population-projection", "population-needs"):
         status, text = page(site, report, rounding=1)
         assert status != 200 and "rounding" in text
+
+
+@pytest.mark.parametrize("reach_m", [100, 500, 6000])
+def test_a_planners_reach_has_bounds_around_the_exact_one(site, reach_m):
+    asked = {"candidates": CANDIDATES, "min_age": 0, "reach_m": reach_m}
+    exact, rough = (rows(site, "site-plan", login=login, **asked)[:4] for login in (site.owner, site.planner))
+    people = "Older people within reach"
+    true = {row["Site"]: int(row[people]) for row in exact}
+    assert true["东"] == {100: 102, 500: 103, 6000: 303}[reach_m]
+    for row in rough:
+        low, high = int(row[f"{people}, low"]), int(row[f"{people}, high"])
+        assert low <= true[row["Site"]] <= high and low <= int(row[people]) <= high
+        assert reach_m == 100 or high - low <= 18, "grids that are wholly within reach"
+    assert "are estimates" in page(site, "site-plan", "md", **asked)[1]
+    assert "Check its longitude" in page(site, "site-plan", "md", candidates="甲:12.1:31")[1]
+
+
+def test_coverage_counts_candidates_as_built(site):
+    def near(login, **given):
+        found = rows(site, "site-coverage", login=login, min_age=0, **given)
+        return {row["Community"]: row["Within reach"] for row in found}["河002"]
+
+    assert near(site.owner) == "0"
+    assert [near(it, candidates="东:121.05:31") for it in (site.owner, site.planner)] == ["103", "100"]
 
 
 def test_a_planner_measures_coverage_only_from_fixed_sets_of_sites(site):
