@@ -1,6 +1,7 @@
 //! Bulk loads: into a temporary table, a register, a declared table, or the events.
 
 mod events;
+mod keys;
 mod own_table;
 mod registers;
 
@@ -72,7 +73,7 @@ pub(super) async fn ingest(
     let caller = analyst.admit(request.metadata(), operation).await?;
     let batches = &mut super::answer::batches_of(request.into_inner());
     if command.temporary {
-        return analyst.lists.take_in(&caller.session, &command, batches).await;
+        return analyst.lists.take_in(&caller.scope, &command, batches).await;
     }
     check_place(&command)?;
     let (site, mut progress) = (analyst.warehouse.site(), Progress::default());

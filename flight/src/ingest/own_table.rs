@@ -18,7 +18,11 @@ pub(super) async fn load(
     batches: &mut FlightRecordBatchStream,
     progress: &mut Progress,
 ) -> Result<(), Status> {
+    let mut keys = super::keys::KeyCheck::new(
+        table.layout().into_iter().take(table.key_width()).map(|it| it.0),
+    );
     while let Some(batch) = batches.try_next().await?.map(super::without_index) {
+        keys.add(&batch)?;
         let names: Vec<String> =
             batch.schema_ref().fields().iter().map(|it| it.name().clone()).collect();
         // Also a batch without rows has columns that may be wrong.
@@ -36,6 +40,8 @@ pub(super) async fn load(
 fn rows_of(table: &SiteTable, batch: &RecordBatch) -> Result<Vec<Vec<Cell>>, Error> {
     let mut layout = table.layout();
     layout.retain(|(name, _)| *name != "src_dept");
+    let kind_of = |name: &str| layout.iter().find(|it| it.0 == name).map(|it| it.1);
+    warehouse::exact::check_load(&table.name, batch, kind_of)?;
     let mut rows = vec![Vec::new(); batch.num_rows()];
     let fields = batch.schema_ref().fields();
     for (at, (field, array)) in fields.iter().zip(batch.columns()).enumerate() {

@@ -36,8 +36,12 @@ pub(super) async fn load(
     progress: &mut Progress,
 ) -> Result<(), Status> {
     let site = analyst.warehouse.site();
+    // `hearth load` sends parts, and warns of repeated keys itself.
+    let key = table.columns.iter().take(if in_parts { 0 } else { table.key });
+    let mut keys = super::keys::KeyCheck::new(key.map(|it| it.name));
     let encode = |batch: Result<RecordBatch, FlightError>| {
         let begun = batch.map(super::without_index).map(|batch| {
+            let checked = keys.add(&batch);
             let declared = site.table(table.name).and_then(|own| {
                 let column = own.columns.iter().find(|it| batch.column_by_name(&it.name).is_some())?;
                 Some(own.field(column))
@@ -48,7 +52,8 @@ pub(super) async fn load(
                         "{field} is the site's own: fill it with `hearth import` or `hearth feed load`"
                     )));
                 }
-                encoded(table, &batch, in_parts).map(|rows| (sent_columns(table, &batch), rows))
+                let rows = encoded(table, &batch, in_parts)?;
+                checked.map(|()| (sent_columns(table, &batch), rows))
             })
         });
         async {
@@ -139,6 +144,8 @@ fn encoded(
     batch: &RecordBatch,
     in_parts: bool,
 ) -> Result<Vec<Result<Row, RowError>>, Error> {
+    let kind_of = |name: &str| table.position(name).map(|at| table.columns[at].kind);
+    warehouse::exact::check_load(table.name, batch, kind_of)?;
     let date = table.position(DATE).filter(|_| !in_parts);
     let encode = |row: Vec<Cell>| {
         table.check(&row)?;

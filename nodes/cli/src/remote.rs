@@ -58,8 +58,17 @@ impl Remote {
         self.login.clone().or_else(|| usual_file(self.home.clone()))
     }
 
-    /// A sign-in is shown to the cluster that it is for, and to no other.
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
+        self.client_with(std::convert::identity)
+    }
+
+    /// For calls that read locally by default, and would miss what the previous command wrote.
+    pub(crate) fn linearizable_client(&self) -> anyhow::Result<Client> {
+        self.client_with(Login::linearizable)
+    }
+
+    /// A sign-in is shown to the cluster that it is for, and to no other.
+    fn client_with(&self, adapt: fn(Login) -> Login) -> anyhow::Result<Client> {
         let kept = self.login_file().map(|file| Kept::read(&file)).transpose()?.flatten();
         let is_meant = |kept: &Kept| {
             let asked = self.addr.as_deref().unwrap_or_default();
@@ -80,7 +89,7 @@ impl Remote {
         } else {
             Login::new(ca.as_deref(), self.token.as_deref().unwrap_or_default())?
         };
-        Ok(Client::by(&login, &addresses).inspect(crate::terminal::zone::remember)?)
+        Ok(Client::by(&adapt(login), &addresses).inspect(crate::terminal::zone::remember)?)
     }
 }
 

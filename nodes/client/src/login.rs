@@ -90,8 +90,15 @@ impl Login {
         Self { way, bearer: Bearer::default() }
     }
 
+    /// Its gRPC calls see every write that was acknowledged before, also those that read locally by default.
+    #[must_use]
+    pub fn linearizable(mut self) -> Self {
+        self.bearer.is_linearizable = true;
+        self
+    }
+
     pub fn token(&self) -> Option<&str> {
-        let header = self.bearer.0.as_ref()?.to_str().ok()?;
+        let header = self.bearer.token.as_ref()?.to_str().ok()?;
         header.strip_prefix("Bearer ")
     }
 
@@ -111,25 +118,32 @@ impl Login {
 
 /// Shows the token with each call.
 #[derive(Clone, Debug, Default)]
-pub struct Bearer(Option<MetadataValue<Ascii>>);
+pub struct Bearer {
+    token: Option<MetadataValue<Ascii>>,
+    is_linearizable: bool,
+}
 
 impl Bearer {
     fn new(token: &str) -> Result<Self, ClientError> {
         if token.is_empty() {
-            return Ok(Self(None));
+            return Ok(Self::default());
         }
         let header = format!("Bearer {}", token.trim()).parse::<MetadataValue<Ascii>>();
         let mut header =
             header.map_err(|_| ClientError::Login("the token is no token".to_owned()))?;
         header.set_sensitive(true);
-        Ok(Self(Some(header)))
+        Ok(Self { token: Some(header), is_linearizable: false })
     }
 }
 
 impl Interceptor for Bearer {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        if let Some(header) = &self.0 {
+        if let Some(header) = &self.token {
             request.metadata_mut().insert("authorization", header.clone());
+        }
+        if self.is_linearizable {
+            let level = MetadataValue::from_static("linearizable");
+            request.metadata_mut().insert(flight_wire::READ_HEADER, level);
         }
         Ok(request)
     }

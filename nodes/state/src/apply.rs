@@ -43,6 +43,8 @@ pub struct State {
     pub(crate) checks: Checks,
     pub(crate) once: Once,
     pub(crate) dedup: Dedup,
+    /// The newest readings by their content; see `copies.rs`.
+    pub(crate) readings: Dedup,
     pub(crate) events_total: u64,
     /// A chain over every entry's commands and replies: equal at equal index on every node.
     pub(crate) hash: [u8; 32],
@@ -59,6 +61,7 @@ pub struct State {
 }
 
 impl State {
+    /// The state before a log's first entry. It has no level until the log gives it one.
     pub fn new() -> Self {
         Self {
             applied: 0,
@@ -80,6 +83,7 @@ impl State {
             checks: Checks::default(),
             once: Once::default(),
             dedup: Dedup::default(),
+            readings: Dedup::default(),
             events_total: 0,
             hash: [0; 32],
             places: Places::default(),
@@ -91,6 +95,14 @@ impl State {
             check_due: false,
             views_changed: false,
         }
+    }
+
+    /// A new cluster's state at the current level, for tests and benchmarks. Its first entry is still to come.
+    pub fn founded() -> Self {
+        let mut state = Self::new();
+        state.found(At { index: 0, term: 0, time_us: 0 }, Level::NEWEST);
+        state.changes = Changes::default();
+        state
     }
 
     /// Applies one entry. An error means that the bytes are of a newer program: the node must stop.
@@ -168,7 +180,10 @@ impl State {
         }
         self.views_changed |= matches!(
             command,
-            Command::PushView { .. } | Command::RetireView { .. } | Command::AgreeOn(_)
+            Command::PushView { .. }
+                | Command::RetireView { .. }
+                | Command::AgreeOn(_)
+                | Command::Found(_)
         );
         crate::tasks::before_command(self, &command);
         let changes = &mut self.changes;
@@ -192,6 +207,11 @@ impl State {
             }
             Command::UpsertRows { table, rows } => {
                 let rows = self.write_registers(at, |it| it.upsert_rows(&table, &rows));
+                rows.map(|rows| Reply::Upserted { rows }).into()
+            }
+            Command::LoadRows { table, columns, rows } => {
+                let rows =
+                    self.write_registers(at, |it| it.load_rows(&table, Some(columns), &rows));
                 rows.map(|rows| Reply::Upserted { rows }).into()
             }
             Command::DeclareFeed(spec) => {
@@ -325,6 +345,10 @@ impl State {
                 self.checks.report(node, index, digest, at.time_us);
                 Reply::Done
             }
+            Command::Found(level) => {
+                self.found(at, level);
+                Reply::Done
+            }
             Command::AgreeOn(level) => {
                 self.agree_on(at, level);
                 Reply::Done
@@ -334,7 +358,8 @@ impl State {
             }
             // An older program may have logged and refused this text.
             Command::PushPolicy { text, .. }
-                if self.level < Level::BENEFITS && crate::level::is_extended_policy(&text) =>
+                if self.level < Level::BENEFITS
+                    && policies::Policy::parse(&text).is_ok_and(|it| it.is_extended) =>
             {
                 Reply::Refused(Refusal::Precondition("upgrade all nodes first".to_owned()))
             }

@@ -224,11 +224,16 @@ impl Dedup {
 
     /// The stored key with the same id. Where there is none, this key is stored.
     pub(crate) fn known_or_admit(&mut self, key: u128) -> Option<u128> {
+        self.known_or_admit_within(key, Self::HORIZON_EVENTS)
+    }
+
+    /// The same for a set that keeps fewer keys.
+    pub(crate) fn known_or_admit_within(&mut self, key: u128, horizon: usize) -> Option<u128> {
         if let Some(known) = self.remember(key) {
             return Some(known);
         }
         let number = self.order.first;
-        if self.order.len > Self::HORIZON_EVENTS
+        if self.order.len > horizon
             && let Some(oldest) = self.order.pop()
             && let Some(part) = self.seen.get_mut(part_of(oldest))
         {

@@ -16,7 +16,10 @@ const REASON_CHARS_MAX: usize = 200;
 
 /// What comparing an event with earlier ones has shown.
 #[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent findings about one event")]
 pub(crate) struct Compared {
+    /// Another gateway or file has brought the same reading. Only the rules see it again.
+    pub(crate) is_copy: bool,
     pub(crate) is_conflict: bool,
     pub(crate) is_unchanged: bool,
     pub(crate) is_self_test: bool,

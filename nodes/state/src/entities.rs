@@ -111,11 +111,18 @@ impl<'a> Entities<'a> {
     /// The place of a declared table's row. A key that also names something elsewhere has none, so that no region
     /// sees another's values. A registered device keeps its own.
     fn site_place(self, key: &'a str) -> Option<Place<'a>> {
+        let mut places = self.site_places(key);
+        let first = places.next().filter(|_| !self.rows.has("device", key.as_bytes()))?;
+        places.all(|other| other == first).then_some(first)
+    }
+
+    /// The place of this key in each declared table that has it. Events with it as their device reach all of them.
+    pub fn site_places(self, key: &'a str) -> impl Iterator<Item = Place<'a>> {
         let tables = self.rows.site().tables.iter().filter(|it| it.why_no_entities().is_none());
-        let text = |field: &str, at| {
+        let text = move |field: &str, at| {
             std::str::from_utf8(site::entity_value(self.rows, field, key)?.text_at(at)?).ok()
         };
-        let mut places = tables.filter_map(|table| {
+        tables.filter_map(move |table| {
             let subject = text(&table.name, 0)?;
             let region = table
                 .region
@@ -127,9 +134,7 @@ impl<'a> Entities<'a> {
                     .parse()
                     .map_or(Place { region, ..Place::default() }, |kind| self.place(kind, subject)),
             )
-        });
-        let first = places.next().filter(|_| !self.rows.has("device", key.as_bytes()))?;
-        places.all(|other| other == first).then_some(first)
+        })
     }
 
     fn resident(self, kind: EntityKind, key: &str) -> Option<&'a str> {

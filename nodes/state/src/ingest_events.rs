@@ -112,18 +112,25 @@ impl State {
                 known.key = super::dedup::fingerprint(event.source, event.event_id);
             }
             let event = identified.as_ref().unwrap_or(event);
-            let doubt = match admit(self, event, kind, known) {
+            let new_id = match admit(self, event, kind, known) {
                 Admission::Duplicate => {
                     counts.duplicates += 1;
                     continue;
                 }
-                Admission::New => self.compare_event(at, (event, kind), known.device, false),
-                Admission::Conflict(id) => {
-                    counts.id_conflicts += 1;
-                    let renamed = EventRef { event_id: &id, ..event.clone() };
-                    self.compare_event(at, (&renamed, kind), known.device, true)
-                }
+                Admission::New => None,
+                Admission::Conflict(id) => Some(id),
             };
+            let is_copy = super::copies::is_copy(self, event, kind, known.reading);
+            let compared =
+                Compared { is_conflict: new_id.is_some(), is_copy, ..Compared::default() };
+            let renamed = new_id.as_ref().map(|id| EventRef { event_id: id, ..event.clone() });
+            let counted = (renamed.as_ref().unwrap_or(event), kind);
+            let doubt = self.compare_event(at, counted, known.device, compared);
+            if is_copy {
+                counts.duplicates += 1;
+                continue;
+            }
+            counts.id_conflicts += u32::from(compared.is_conflict);
             counts.accepted += 1;
             self.events_total += 1;
             counts.doubtful += u32::from(doubt.is_doubtful());
@@ -147,7 +154,7 @@ impl State {
         at: At,
         (event, kind): (&EventRef<'_>, Kind),
         device: Option<usize>,
-        is_conflict: bool,
+        compared: Compared,
     ) -> Doubt {
         if let Some(slot) = device.or_else(|| device_slot(self, event, kind)) {
             let registers = Directory { rows: &self.registers.rows, store: &self.features };
@@ -169,7 +176,7 @@ impl State {
             && (novelty == Novelty::SelfTest
                 || !self.monitor.conditions.plan().is_alarm(kind, event.value));
         let is_unchanged = matches!(novelty, Novelty::NoChange | Novelty::RepeatedAlarm);
-        let compared = Compared { is_conflict, is_unchanged, is_self_test };
+        let compared = Compared { is_unchanged, is_self_test, ..compared };
         match novelty {
             Novelty::NoChange | Novelty::SelfTest => {
                 let beat = EventRef { kind: Kind::Heartbeat.as_str(), unit: "", ..event.clone() };
@@ -214,7 +221,7 @@ impl State {
         }
         let recorded = super::samples::recorded_of(self, at, (event, kind), (slot, at_us, is_live));
         match (recorded.value, slot) {
-            _ if signal != Signal::Measured => {}
+            _ if signal != Signal::Measured || compared.is_copy => {}
             (Some(value), _) => self.fold(at, (&received, value), (&hangs, from), owner),
             // Aggregates count only recorded events, so that training sets agree with them.
             (None, slot) => {
@@ -232,7 +239,7 @@ impl State {
         let doubt =
             from.map_or(Doubt::Absent, |from| self.apply_rules(at, &received, from, compared));
         self.keep_samples(at, &received, &hangs, recorded.has_samples);
-        let Some(value) = recorded.value else { return doubt };
+        let Some(value) = recorded.value.filter(|_| !compared.is_copy) else { return doubt };
         let quality = match quality {
             _ if signal != Signal::Measured => NO_SIGNAL,
             _ if compared.is_self_test => "self_test",

@@ -22,6 +22,7 @@ mod check_in;
 mod checks;
 pub mod city;
 mod command;
+mod copies;
 mod dedup;
 mod delivery;
 mod derived_rows;

@@ -20,6 +20,7 @@ pub(super) struct Coming {
     /// Nothing for an event that slipped past an older door.
     pub(super) kind: Option<Kind>,
     pub(super) key: u128,
+    pub(super) reading: u128,
     /// The device's slot, where it was seen before this part of the entry.
     pub(super) device: Option<usize>,
 }
@@ -39,13 +40,14 @@ impl State {
     pub(super) fn look_ahead(&mut self, events: &[EventRef<'_>], coming: &mut Vec<Coming>) {
         let mut room = std::mem::take(&mut self.lookahead);
         coming.clear();
-        coming.extend(events.iter().map(|event| Coming {
-            kind: self.features.kinds().find(event.kind),
-            key: fingerprint(event.source, event.event_id),
-            device: None,
+        coming.extend(events.iter().map(|event| {
+            let kind = self.features.kinds().find(event.kind);
+            let reading = kind.map_or(0, |kind| super::copies::reading_key(event, kind));
+            Coming { kind, key: fingerprint(event.source, event.event_id), reading, device: None }
         }));
         for (before, each) in coming.iter().enumerate() {
             self.dedup.prefetch(each.key, before);
+            self.readings.prefetch(each.reading, before);
         }
         let names = events.iter().map(|event| event.device_id);
         let Lookahead { hashes, devices, heard, residents } = &mut room;
@@ -114,7 +116,7 @@ mod tests {
 
     /// Three homes; in the first live two. Device 9 hangs nowhere.
     fn street() -> State {
-        let mut state = State::new();
+        let mut state = State::founded();
         let mut rows = Vec::new();
         for home in 0..3 {
             let (dwelling, household) = (format!("w{home}"), format!("h{home}"));

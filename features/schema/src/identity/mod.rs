@@ -3,12 +3,16 @@
 mod free_text;
 mod masks;
 mod number;
+mod provenance;
 #[cfg(test)]
 mod tests;
 
 pub use free_text::{TextKind, has_common_surname, mask_text, possible_names};
 pub use masks::{mask_column, mask_document, mask_name, mask_phone, mask_row, scrub};
-pub use number::{CitizenNumber, Document, NumberError, check_digit};
+pub use number::{
+    CitizenNumber, Document, NumberError, check_digit, check_pseudonym, is_pseudonym_column,
+};
+pub use provenance::{IdentityField, ListSource, Provenance};
 
 use serde::{Deserialize, Serialize};
 
@@ -40,9 +44,9 @@ pub struct Identity {
     /// Accounts that a bank has reported closed, the newest last. They are stored behind `account_holder`.
     #[serde(skip)]
     pub closed_accounts: Vec<String>,
-    /// The telephones from before staff corrected them, which lists may go on naming. They are stored last.
+    /// It is stored last.
     #[serde(skip)]
-    pub former_phones: Vec<String>,
+    pub provenance: Provenance,
 }
 
 impl Identity {
@@ -72,21 +76,6 @@ impl Identity {
             self.phones = newer.phones;
         }
         self.drop_own_holder();
-    }
-
-    /// A correction by staff.
-    pub fn correct_phones(&mut self, phones: Vec<String>) {
-        let before = std::mem::replace(&mut self.phones, phones);
-        if self.former_phones.is_empty() && before != self.phones {
-            self.former_phones = before;
-        }
-    }
-
-    /// The telephones of a list's line, unless it still says what staff have corrected.
-    pub fn list_phones(&mut self, phones: &[String]) {
-        if !phones.is_empty() && phones != self.former_phones {
-            (self.phones, self.former_phones) = (phones.to_vec(), Vec::new());
-        }
     }
 
     /// One's own account has no separate holder, which would outlast a change of name.

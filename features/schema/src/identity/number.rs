@@ -90,6 +90,21 @@ impl CitizenNumber {
     }
 }
 
+/// Whether a column holds the key of a person or a household.
+pub fn is_pseudonym_column(column: &str) -> bool {
+    (column.ends_with("_key") && column != "row_key") || column == "household_id"
+}
+
+/// Refuses a citizen number in such a column, because keys are stored in clear.
+pub fn check_pseudonym(column: &str, key: &str) -> Result<(), String> {
+    if key.len() >= 15 && is_pseudonym_column(column) && CitizenNumber::parse(key).is_ok() {
+        return Err(format!(
+            "{column} is a citizen number, which is no key: `hearth import` makes pseudonymous keys"
+        ));
+    }
+    Ok(())
+}
+
 /// A number that identifies one person.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Document {

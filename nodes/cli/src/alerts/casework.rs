@@ -43,7 +43,7 @@ pub(crate) enum RosterCommand {
 }
 
 pub(crate) fn read(file: &Path) -> anyhow::Result<String> {
-    std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()))
+    formats::read_text(file, None).with_context(|| format!("{} cannot be read", file.display()))
 }
 
 /// Says of which kinds nothing is known: they may be of a model or a rule to come, or mistyped.

@@ -84,8 +84,8 @@ pub(crate) fn parse(set: &RuleSet) -> anyhow::Result<Rules> {
 
 /// Reads a set from a file and checks it, as it would be pushed.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Rules> {
-    let text = std::fs::read_to_string(file)
-        .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))?;
+    let text =
+        formats::read_text(file, None).map_err(|error| Failure::refused(error.to_string()))?;
     let rules = Rules::parse(&text).and_then(Rules::with_codes);
     Ok(rules.map_err(|why| Failure::refused(format!("{}: {why}", file.display())))?)
 }

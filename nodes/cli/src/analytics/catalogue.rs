@@ -43,7 +43,7 @@ pub(super) async fn call<R: Clone, T, F: Future<Output = Result<Response<T>, Sta
     request: R,
     method: impl Fn(ReportsClient<Channel>, R) -> F,
 ) -> anyhow::Result<T> {
-    let client = remote.client()?;
+    let client = remote.linearizable_client()?;
     let call = |channel| method(reports_client(channel), request.clone());
     Ok(client.call_within(REPORT_WITHIN, call).await?.into_inner())
 }
@@ -55,7 +55,7 @@ pub(crate) fn warn(warnings: &[String]) {
 }
 
 pub(super) async fn list(request: SearchCatalogueRequest, remote: &Remote) -> anyhow::Result<()> {
-    let client = remote.client()?;
+    let client = remote.linearizable_client()?;
     let mut is_online = client.login().token().is_some();
     for node in client.each() {
         is_online = is_online || node.status_once().await.is_ok();

@@ -65,7 +65,6 @@ pub(crate) async fn run(args: AskArgs, remote: &Remote) -> anyhow::Result<()> {
         return Err(Failure::usage(format!("no analysis {name:?}; there are {known}")).into());
     };
     let mut cluster = sql::connect(remote).await?;
-    cluster.read_at("linearizable");
     let mut sealed = async |said: Option<Month>, end: &str| match said {
         Some(month) => Ok(month),
         None => ask(

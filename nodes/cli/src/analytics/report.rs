@@ -163,11 +163,7 @@ fn given(id: &str, params: &[String]) -> anyhow::Result<BTreeMap<String, String>
 
 /// Too long for a command line: what it may be beside that, the report says.
 pub(crate) fn read_list(path: &Path) -> anyhow::Result<String> {
-    let refused = |error: std::io::Error| Failure::refused(format!("{}: {error}", path.display()));
-    let mut text = String::new();
-    let file = std::fs::File::open(path).map_err(refused)?;
-    std::io::Read::read_to_string(&mut std::io::Read::take(file, LIST_BYTES_MAX + 1), &mut text)
-        .map_err(refused)?;
+    let text = formats::read_text(path, None)?;
     if text.len() as u64 > LIST_BYTES_MAX {
         let said = format!("{}: a list may have {LIST_BYTES_MAX} bytes, split it", path.display());
         return Err(Failure::refused(said).into());
@@ -200,7 +196,7 @@ pub(crate) async fn render(
         family,
     };
     let (warnings, parts) = remote
-        .client()?
+        .linearizable_client()?
         .call_within(catalogue::REPORT_WITHIN, |channel| {
             let request = request.clone();
             async move {

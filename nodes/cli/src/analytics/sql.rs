@@ -1,8 +1,11 @@
 //! `hearth sql` and `hearth portrait`: over Flight, like any analyst.
 
+use super::local_table::LocalTable;
 use crate::args::Remote;
+use crate::files::table_output::TableOutput;
 use crate::terminal::harmless::on_lines;
 use crate::terminal::output::{Failure, Format};
+use crate::terminal::progress::Progress;
 use arrow::array::{Array, ArrayRef, AsArray, RecordBatch, RecordBatchOptions, StringArray};
 use arrow::csv::WriterBuilder;
 use arrow::datatypes::{DataType, Field, Schema};
@@ -10,18 +13,32 @@ use arrow::datatypes::{DurationMicrosecondType, IntervalMonthDayNano, IntervalMo
 use arrow::error::ArrowError;
 use arrow::json::{ArrayWriter, LineDelimitedWriter};
 use arrow::util::pretty::pretty_format_batches;
+use futures::TryStreamExt as _;
 use serde_json::{Map, Value};
 use std::io::Write;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use warehouse::lexer::tokens;
 
 const DAY_US: i64 = 86_400_000_000;
+const DROPPED_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SqlArgs {
-    query: String,
+    #[arg(required_unless_present = "file", conflicts_with = "file")]
+    query: Option<String>,
+    /// Runs the statements of a file in turn, and stops at the first that fails
+    #[arg(long, short)]
+    file: Option<PathBuf>,
+    /// Writes the rows of the last statement as they come: .parquet, .csv, .tsv, .xlsx, or - for CSV on standard output
+    #[arg(long, short, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// A local CSV, XLSX or Parquet file that the statements read as the table NAME; may be repeated
+    #[arg(long = "table", value_name = "NAME=FILE")]
+    tables: Vec<LocalTable>,
     /// How fresh the answer has to be: linearizable (with every write that was acknowledged before), within=2s,
     /// index=N or local
-    #[arg(long, env = "HEARTH_READ", default_value = "local")]
+    #[arg(long, env = "HEARTH_READ", default_value = "linearizable")]
     read: String,
     #[command(flatten)]
     remote: Remote,
@@ -29,21 +46,139 @@ pub(crate) struct SqlArgs {
 
 impl SqlArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        let mut client = connect(&self.remote).await?;
-        client.read_at(&self.read);
-        let answered = client.query(&self.query).await.map_err(|error| failure(&error))?;
-        print_answer(answered, self.remote.format)
+        let script = self.file.as_deref().map(super::report::read_list).transpose()?;
+        let statements = match &script {
+            Some(script) => statements(script.trim_start_matches('\u{feff}')),
+            None => self.query.iter().map(|query| (1, query.as_str())).collect(),
+        };
+        if statements.is_empty() {
+            return Err(Failure::refused("the file has no statement").into());
+        }
+        let mut client = connect_at(&self.remote, &self.read).await?;
+        if self.out.is_none() && self.tables.is_empty() {
+            return self.run_each(&mut client, &statements).await;
+        }
+        client.set_scope(&format!("{}-{}", std::process::id(), replica::clock::now_us()));
+        // Neither a draft nor a temporary table stays behind, also after Ctrl-C.
+        let (stopped, mut uploaded) = (crate::signals::told_to_stop(), Vec::new());
+        let work = Box::pin(async {
+            for table in &self.tables {
+                table.upload(&mut client).await?;
+                uploaded.push(schema::sql::identifier(&table.name));
+            }
+            self.run_each(&mut client, &statements).await
+        });
+        let done = tokio::select! {
+            done = work => done,
+            () = stopped => Err(Failure::refused("stopped").into()),
+        };
+        for name in uploaded {
+            // If this fails, the table expires.
+            let sql = format!("DROP TABLE temp.{name}");
+            drop(tokio::time::timeout(DROPPED_WITHIN, client.query(&sql)).await);
+        }
+        done
+    }
+
+    async fn run_each(
+        &self,
+        client: &mut flight_client::Client,
+        statements: &[(usize, &str)],
+    ) -> anyhow::Result<()> {
+        for (at, (line, sql)) in statements.iter().enumerate() {
+            let done = match self.out.as_deref().filter(|_| at + 1 == statements.len()) {
+                Some(out) => Box::pin(export(client, sql, out, self.remote.format)).await,
+                None => match client.query(sql).await {
+                    // Standard output is for the rows of the last statement.
+                    Ok(_) if self.out.as_deref() == Some(Path::new("-")) => Ok(()),
+                    Ok(answered) => print_answer(answered, self.remote.format),
+                    Err(error) => Err(self.failure(&error).into()),
+                },
+            };
+            done.map_err(|error| match &self.file {
+                Some(file) => error.context(format!("{}, line {line}", file.display())),
+                None => error,
+            })?;
+        }
+        Ok(())
+    }
+
+    fn failure(&self, error: &warehouse::Error) -> Failure {
+        let mut failure = failure(error);
+        if error.is_retryable() && self.read == "linearizable" {
+            failure.said.push_str("; --read local answers from what this node has");
+        }
+        failure
     }
 }
 
-/// A connection to the Flight port of the first member that answers.
+/// The statements of a script, each with the line at which it begins.
+fn statements(script: &str) -> Vec<(usize, &str)> {
+    let (words, mut line, mut counted) = (tokens(script), 1, 0);
+    let statements = words.split(|word| word.text == ";").filter_map(|words| {
+        let (start, end) = (words.first()?.start, words.last()?.end());
+        line += script[counted..start].matches('\n').count();
+        counted = start;
+        Some((line, &script[start..end]))
+    });
+    statements.collect()
+}
+
+/// Writes the rows of a statement into a file, batch by batch.
+async fn export(
+    client: &mut flight_client::Client,
+    sql: &str,
+    out: &Path,
+    format: Format,
+) -> anyhow::Result<()> {
+    let (schema, mut batches) =
+        client.stream_with_schema(sql).await.map_err(|error| failure(&error))?;
+    print_warnings(&schema);
+    // No format has durations.
+    let storable = |batch: &RecordBatch| -> Result<RecordBatch, ArrowError> {
+        let batch = in_words(batch)?;
+        let columns = batch.columns().iter().map(|column| match column.data_type() {
+            DataType::Interval(_) => arrow::compute::cast(column, &DataType::Utf8),
+            _ => Ok(Arc::clone(column)),
+        });
+        named(&batch, columns.collect::<Result<Vec<_>, _>>()?, Format::RawCsv)
+    };
+    let schema = storable(&RecordBatch::new_empty(schema))?.schema();
+    let mut output = TableOutput::create(out, &schema, format)?;
+    let (mut progress, mut rows) = (Progress::start(), 0);
+    while let Some(batch) = batches.try_next().await.map_err(|error| failure(&error))? {
+        rows += batch.num_rows();
+        output.write(storable(&batch)?)?;
+        if progress.is_due() {
+            progress.say(&format!("{rows} rows"), (0, 0));
+        }
+    }
+    output.finish()?;
+    if out != Path::new("-") {
+        eprintln!("{rows} rows are in {}", out.display());
+    }
+    Ok(())
+}
+
+/// A Flight connection whose answers have every write that was acknowledged before.
 pub(crate) async fn connect(remote: &Remote) -> anyhow::Result<flight_client::Client> {
+    connect_at(remote, "linearizable").await
+}
+
+/// A connection to the Flight port of the first member that answers, which reads at this level.
+pub(crate) async fn connect_at(
+    remote: &Remote,
+    level: &str,
+) -> anyhow::Result<flight_client::Client> {
     let client = remote.client()?;
     let addresses = client.flight_addresses().await?;
     let mut last = "no member has a Flight address".to_owned();
     for address in addresses {
         match client.login().flight(&address).await {
-            Ok(client) => return Ok(client),
+            Ok(mut client) => {
+                client.read_at(level);
+                return Ok(client);
+            }
             Err(error) => last = error.to_string(),
         }
     }
@@ -65,23 +200,25 @@ pub(crate) async fn run(query: &str, remote: &Remote) -> anyhow::Result<()> {
     print_answer(answered, remote.format)
 }
 
+fn print_warnings(schema: &Schema) {
+    if let Some(hidden) = schema.metadata().get(warehouse::HIDDEN_COLUMNS_KEY) {
+        eprintln!("warning: hidden from you and read as NULL: {hidden}");
+    }
+    if let Some(warning) = schema.metadata().get(warehouse::WARNING_KEY) {
+        eprintln!("warning: {warning}");
+    }
+    if let Some(dialect) = schema.metadata().get(warehouse::city::DIALECT_KEY) {
+        let districts = warehouse::city::Freshness::in_metadata(schema);
+        let districts: Vec<_> = districts.iter().map(|it| it.text(&schema::Zone::UTC)).collect();
+        eprintln!("dialect {dialect}; districts as published: {}", districts.join(", "));
+    }
+}
+
 pub(crate) fn print_answer(
     answered: flight_client::Answered,
     format: Format,
 ) -> anyhow::Result<()> {
-    if let Some(hidden) = answered.schema.metadata().get(warehouse::HIDDEN_COLUMNS_KEY) {
-        eprintln!(
-            "warning: hidden from you and read as NULL, also by filters and aggregates: {hidden}"
-        );
-    }
-    if let Some(warning) = answered.schema.metadata().get(warehouse::WARNING_KEY) {
-        eprintln!("warning: {warning}");
-    }
-    if let Some(dialect) = answered.schema.metadata().get(warehouse::city::DIALECT_KEY) {
-        let districts = warehouse::city::Freshness::in_metadata(&answered.schema);
-        let districts: Vec<_> = districts.iter().map(|it| it.text(&schema::Zone::UTC)).collect();
-        eprintln!("dialect {dialect}; districts as published: {}", districts.join(", "));
-    }
+    print_warnings(&answered.schema);
     // An answer without rows still has its columns.
     let batches = if answered.batches.is_empty() {
         vec![RecordBatch::new_empty(answered.schema)]
@@ -228,6 +365,12 @@ mod tests {
     use arrow::array::TimestampMicrosecondArray;
     use arrow::array::{DurationMicrosecondArray, ListArray, ListBuilder, StringBuilder};
     use arrow::buffer::OffsetBuffer;
+
+    #[test]
+    fn a_script_is_split_at_its_own_semicolons() {
+        let script = "-- a; b\nSELECT ';';;\n\n/* ; */ FROM\nt; FROM u -- end";
+        assert_eq!(statements(script), [(2, "SELECT ';'"), (4, "FROM\nt"), (5, "FROM u")]);
+    }
 
     #[test]
     fn a_time_with_a_zone_is_printed() {

@@ -12,6 +12,17 @@ use serde_json::{Value, json};
 const ABSENT_SHOWN: usize = 50;
 /// For each kind of consequence.
 const PEOPLE_SHOWN: usize = 20;
+const CONSEQUENCE_HEADINGS: [&str; 9] = [
+    "consequence",
+    "key",
+    "name",
+    "policy",
+    "yuan_before",
+    "yuan_after",
+    "born",
+    "community",
+    "line",
+];
 
 fn kind(plan: &Plan) -> &str {
     plan.table.as_deref().unwrap_or(plan.kind.name())
@@ -149,7 +160,10 @@ fn sections(receipt: &ImportReceipt) -> [Section; 6] {
     let consequences = receipt.consequences.iter().map(|it| {
         let text = |field, value: &str| shown(&it.hidden, field, value);
         let who = [json!(it.kind), text("key", &it.key), text("name_mask", &it.name_mask)];
-        [who, [text("policy_id", &it.policy_id), yuan(it.before_fen), yuan(it.after_fen)]].concat()
+        let money = [text("policy_id", &it.policy_id), yuan(it.before_fen), yuan(it.after_fen)];
+        let line = json!((it.line > 0).then(|| format!("{}:{}", it.source, it.line)));
+        [who, money, [text("birth_ym", &it.birth_ym), text("community", &it.community), line]]
+            .concat()
     });
     let totals = receipt
         .consequence_totals
@@ -184,7 +198,7 @@ fn sections(receipt: &ImportReceipt) -> [Section; 6] {
         },
         Section {
             name: "consequences",
-            headings: &["consequence", "key", "name", "policy", "yuan_before", "yuan_after"],
+            headings: &CONSEQUENCE_HEADINGS,
             rows: consequences.collect(),
         },
         Section {
@@ -234,6 +248,9 @@ pub(super) fn consequences(receipt: &ImportReceipt, format: Format) {
     }
     people.print(format);
     sums.print(format);
+    if receipt.consequence_totals.iter().any(|it| it.is_rounded) {
+        eprintln!("the numbers of people whose money changes are rounded down to tens");
+    }
     if people.rows.len() < receipt.consequences.len() {
         println!("more people are affected: --check --format json names up to 1,000 of each kind");
     }
@@ -257,11 +274,32 @@ pub(super) fn receipt(receipt: &ImportReceipt, format: Format) {
             if receipt.absent.len() > ABSENT_SHOWN {
                 println!("more are absent: --check --format json names up to 1,000");
             }
-            if receipt.kind == "files" && ["done", "checked"].contains(&receipt.state.as_str()) {
+            if receipt.kind == "files" && (receipt.state == "done" || receipt.id == 0) {
                 println!("{}", totals(receipt));
             }
             println!("{}", summary(receipt));
         }
+    }
+}
+
+/// What an undo is about to do. It goes to standard error, since the receipt follows.
+pub(super) fn undo_preview(checked: &ImportReceipt) {
+    let id = checked.id;
+    eprintln!(
+        "Undoing import {id}{}",
+        if checked.tables.is_empty() { " changes no row." } else { ":" }
+    );
+    for it in &checked.tables {
+        eprintln!(
+            "  {}: {} removed, {} changed, {} brought back",
+            it.table, it.removed, it.changed, it.added
+        );
+    }
+    for it in &checked.consequence_totals {
+        eprintln!("  {}: {}", it.kind, counted(it.people, "person", "people"));
+    }
+    if !checked.consequence_totals.is_empty() {
+        eprintln!("  With --check, it names them.");
     }
 }
 
@@ -295,7 +333,7 @@ fn totals(receipt: &ImportReceipt) -> String {
 
 fn summary(receipt: &ImportReceipt) -> String {
     let ImportReceipt { id, state, changed_since, .. } = receipt;
-    if *id == 0 {
+    if *id == 0 || state == "checked" {
         return "checked: nothing was changed".to_owned();
     }
     let mut parts = vec![format!("import {id} is {state}")];

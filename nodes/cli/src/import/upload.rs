@@ -135,7 +135,7 @@ impl UploadArgs {
             }
             let rejected: u64 = receipt.lists.iter().map(|list| list.rejected).sum();
             let advice = match returned {
-                _ if !receipt.new_words.is_empty() => {
+                _ if receipt.new_words.iter().any(|it| !it.subject.ends_with(":registration")) => {
                     "say once what each new word means, with --answer, and import the list again"
                         .to_owned()
                 }

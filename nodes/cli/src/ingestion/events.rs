@@ -12,9 +12,8 @@ use crate::terminal::paging::RefusalPrinter;
 use anyhow::Context as _;
 use clap::Args;
 use client::Client;
-use formats::{Encoding, LineError, Mapping, Seen, builtin, mark_replay, open_text};
+use formats::{Encoding, LineError, Mapping, Seen, builtin, mark_replay, read_text};
 use proto::hearth::{AppendResponse, Event};
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -33,11 +32,11 @@ pub(crate) struct ReplayArgs {
     /// events: .ndjson, .ndjson.gz, or .parquet with the columns of `sensor_event`
     #[arg(long)]
     mapping: Option<String>,
-    /// The file's encoding, such as gb18030 for an export of Chinese Excel; by default UTF-8
+    /// The file's encoding, if it is none of UTF-8, UTF-16 and GB18030 (GBK), which are detected
     #[arg(long)]
     encoding: Option<Encoding>,
-    /// The file name used in generated event ids; give the old name of a renamed file to avoid duplicates. By default
-    /// the current name without copy marks, such as the (1) in `export (1).csv`
+    /// The file name used in generated event ids; by default its name without copy marks, such as the (1) in
+    /// `export (1).csv`
     #[arg(long, requires = "mapping")]
     name: Option<String>,
     /// The playback speed: 1 for real time, 0 for as fast as possible
@@ -167,30 +166,20 @@ impl<'a> Replayed<'a> {
             return Err(Failure::refused(said).into());
         }
         let all = taken + refused.count;
-        Ok(refused.judge(file, all, "events")?)
+        Ok(refused.judge(file, all, "events were")?)
     }
 }
 
 pub(crate) fn read_mapping(name: &str) -> anyhow::Result<Mapping> {
     let text = match builtin(name) {
         Some(text) => text.to_owned(),
-        None => read_text(Path::new(name)).map_err(|error| {
+        None => read_text(Path::new(name), None).map_err(|error| {
             let known: Vec<&str> = formats::BUILTIN.iter().map(|(name, _)| *name).collect();
             let known = known.join(", ");
             Failure::refused(format!("mapping {error}; give a file or one of {known}"))
         })?,
     };
     Ok(Mapping::parse(&text).map_err(|error| Failure::usage(format!("mapping {name}: {error}")))?)
-}
-
-/// A file that somebody wrote by hand: what a Chinese Notepad writes is no UTF-8, and is read all the same.
-pub(super) fn read_text(file: &Path) -> Result<String, String> {
-    let named = || open_text(file, "gb18030".parse().ok());
-    let input = open_text(file, None).or_else(|_| named());
-    let mut text = String::new();
-    let read = input.map_err(|error| error.to_string())?.read_to_string(&mut text);
-    read.map_err(|error| format!("{}: {error}", file.display()))?;
-    Ok(text)
 }
 
 /// Sends what is gathered and adds up what became of it.
@@ -217,7 +206,7 @@ async fn deliver(
 }
 
 impl Sent {
-    fn count(&mut self, answer: &AppendResponse) {
+    pub(crate) fn count(&mut self, answer: &AppendResponse) {
         self.accepted += u64::from(answer.accepted);
         self.duplicates += u64::from(answer.duplicates);
         self.id_conflicts += u64::from(answer.id_conflicts);
@@ -288,17 +277,6 @@ mod tests {
         let answer = AppendResponse { accepted: 1, rejected, ..AppendResponse::default() };
         replayed.add(&[7, 9], &answer);
         assert_eq!((replayed.sent.rejected, replayed.refused.count), (1, 4));
-        assert!(replayed.tell(None).is_ok());
-    }
-
-    #[test]
-    fn a_mapping_is_read_whatever_notepad_wrote_it_in() {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("m.toml");
-        // `about = "门"` in GB18030.
-        std::fs::write(&file, b"about = \"\xc3\xc5\"\n").unwrap();
-        assert_eq!(read_text(&file).unwrap(), "about = \"门\"\n");
-        let said = read_text(&folder.path().join("none.toml")).unwrap_err();
-        assert!(said.contains("none.toml: "), "{said}");
+        assert!(replayed.tell(None).unwrap_err().to_string().contains("1 of 5 events were taken"));
     }
 }

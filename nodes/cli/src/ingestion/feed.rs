@@ -3,15 +3,14 @@
 use super::feed_load::{LoadArgs, load};
 use crate::args::Remote;
 use crate::terminal::output::print_table;
-use crate::terminal::output::{Failure, time_text};
+use crate::terminal::output::time_text;
 use clap::Subcommand;
 use client::rpc;
 use client::{Client, feeds_client};
-use formats::open_text;
 use proto::hearth::{
     AppendRowsRequest, AppendRowsResponse, FeedStatus, ListFeedsRequest, PushFeedRequest,
 };
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FeedCommand {
@@ -30,7 +29,7 @@ pub(crate) async fn run(command: FeedCommand, remote: &Remote) -> anyhow::Result
     let client = remote.client()?;
     match command {
         FeedCommand::Push { file } => {
-            let request = PushFeedRequest { spec: declaration(&file)? };
+            let request = PushFeedRequest { spec: formats::read_text(&file, None)? };
             let feed = rpc!(client, feeds_client.push(request)).await?;
             print_feeds(&[feed], remote);
         }
@@ -51,14 +50,6 @@ pub(crate) async fn run(command: FeedCommand, remote: &Remote) -> anyhow::Result
         FeedCommand::Load(args) => load(&client, &args, remote.format).await?,
     }
     Ok(())
-}
-
-/// A declaration in whatever an editor saves it: a Chinese one may take GB18030.
-fn declaration(file: &Path) -> anyhow::Result<String> {
-    let text = open_text(file, None).or_else(|_| open_text(file, "gb18030".parse().ok()))?;
-    std::io::read_to_string(text).map_err(|_| {
-        Failure::refused(format!("{} is no text: save it as UTF-8", file.display())).into()
-    })
 }
 
 pub(crate) async fn listed(client: &Client, feed: &str) -> anyhow::Result<Vec<FeedStatus>> {

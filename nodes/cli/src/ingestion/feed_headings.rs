@@ -82,6 +82,10 @@ impl Undeclared {
         });
         let (mut read, mut recognised, mut unread): (Vec<_>, _, _) =
             (declared.collect(), Vec::new(), Vec::new());
+        let fits_unit = |heading: &str, name: &str| {
+            !reading.units.contains_key(name)
+                || (name.ends_with("_fen") && check_unit(reading, heading, name).is_ok())
+        };
         // `rest` is the site's choice for all other columns.
         for (place, heading) in headings.iter_mut().enumerate().filter(|_| reading.rest.is_none()) {
             if words.meaning(heading) != Meaning::Unknown
@@ -92,9 +96,9 @@ impl Undeclared {
             let found =
                 recognition::register_column(table, heading).filter(|it| spec.takes(table, it.0));
             match found.map(|(at, conversion)| (table.columns[at].name, conversion)) {
-                Some((name, conversion))
-                    if !read.contains(&name) && !reading.units.contains_key(name) =>
-                {
+                Some((name, conversion)) if !read.contains(&name) && fits_unit(heading, name) => {
+                    let is_declared = reading.units.contains_key(name);
+                    let conversion = if is_declared { Conversion::Unchanged } else { conversion };
                     name.clone_into(heading);
                     read.push(name);
                     recognised.push((place, name, conversion));
@@ -112,6 +116,21 @@ impl Undeclared {
         };
         let today = replica::clock::now_us() / schema::calendar::DAY_US;
         Self { table, headings: original, recognised, unread, read, kind, today }
+    }
+
+    /// Refuses the file if one of the columns at these positions holds money without a unit.
+    pub(super) fn check_money(&self, words: &FeedWords, used: &[usize]) -> Result<(), String> {
+        used.iter().try_for_each(|place| {
+            let heading = &self.headings[*place];
+            let at =
+                match (self.recognised.iter().find(|it| it.0 == *place), words.meaning(heading)) {
+                    (Some(_), _) if recognition::money_unit(heading).is_some() => None,
+                    (Some((_, column, _)), _) => self.table.position(column),
+                    (None, Meaning::Column(at)) => Some(at),
+                    (None, _) => None,
+                };
+            at.map_or(Ok(()), |at| words.check_money(heading, at))
+        })
     }
 
     /// Converts the recognised cells of a row, or says why the row is held back.
@@ -134,10 +153,7 @@ impl Undeclared {
     }
 
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
-        self.recognised.iter().map(|(at, column, _)| {
-            let heading = &self.headings[*at];
-            let is_yuan = column.ends_with("_fen") && recognition::money_unit(heading).is_none();
-            format!("{heading} is read as {column}{}", if is_yuan { ", from yuan" } else { "" })
-        })
+        let recognised = self.recognised.iter();
+        recognised.map(|(at, column, _)| format!("{} is read as {column}", self.headings[*at]))
     }
 }

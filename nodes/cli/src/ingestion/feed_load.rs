@@ -57,7 +57,7 @@ pub(crate) struct LoadArgs {
     /// The sheet of a workbook; the first that has the feed's columns if left out
     #[arg(long)]
     sheet: Option<String>,
-    /// The file's encoding, if it is not detected: gb18030, gbk, big5, utf-16le or utf-8
+    /// The file's encoding, if it is none of UTF-8, UTF-16 and GB18030 (GBK), which are detected
     #[arg(long)]
     encoding: Option<Encoding>,
     /// Says what a column or a word is: 情况=status, 备注=ignore, 情况:走了=moved; is added to the feed, and may be repeated
@@ -293,7 +293,7 @@ async fn check(
     }
     let good = rows - refused.count;
     println!("{rows} rows: {good} can be taken, {} cannot; nothing was sent", refused.count);
-    Ok(refused.judge_whole(file, *rows, "rows can be")?)
+    Ok(refused.judge(file, *rows, "rows can be")?)
 }
 
 /// The zone of times that name none. Until the cluster's is set, it is the linkage's offset.
@@ -342,11 +342,6 @@ impl Loaded {
             "{rows} rows: {} applied{withdrawn}, {} superseded, {} duplicates, {} late, {} rejected;{import} all of it at log index {}",
             sum.applied, sum.superseded, sum.duplicates, sum.late, refused.count, sum.log_index
         );
-        match refused.judge_whole(file, *rows, "rows were") {
-            // What is good of a file is in, and a second run with the mended rows does no harm.
-            Err(part) if refused.judge(file, *rows, "rows").is_ok() => eprintln!("{}", part.said),
-            judged => judged?,
-        }
-        Ok(())
+        Ok(refused.judge(file, *rows, "rows were")?)
     }
 }

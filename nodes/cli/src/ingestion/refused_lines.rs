@@ -2,7 +2,7 @@
 
 use crate::terminal::output::Failure;
 use crate::terminal::paging::RefusalPrinter;
-use formats::{CUT_OFF, LineError};
+use formats::LineError;
 use std::path::Path;
 
 /// Causes that are told apart, and those that are named.
@@ -12,8 +12,6 @@ const CAUSES_NAMED: usize = 5;
 #[derive(Debug, Default)]
 pub(crate) struct RefusedLines {
     pub(crate) count: u64,
-    /// The file could not be read to its end.
-    is_cut_off: bool,
     causes: Vec<Cause>,
     printer: RefusalPrinter,
 }
@@ -29,7 +27,6 @@ struct Cause {
 impl RefusedLines {
     pub(crate) fn add(&mut self, file: &Path, error: &LineError) {
         self.count += 1;
-        self.is_cut_off |= error.reason.ends_with(CUT_OFF);
         self.printer.print(format_args!("{} {error}", file.display()));
         let kind = kind(&error.reason);
         if let Some(cause) = self.causes.iter_mut().find(|cause| cause.kind == kind) {
@@ -39,21 +36,9 @@ impl RefusedLines {
         }
     }
 
-    /// A file that is damaged, or of which nothing was taken, is a failure: so many `rows` or `events` it had.
-    pub(crate) fn judge(&self, file: &Path, all: u64, what: &str) -> Result<(), Failure> {
-        if all > 0 && self.count == all {
-            let said = format!("{}: none of the {all} {what} was taken", file.display());
-            return Err(Failure::refused(said));
-        }
-        if self.is_cut_off {
-            return Err(Failure::refused(format!("{} is damaged, see above", file.display())));
-        }
-        Ok(())
-    }
-
     /// A file of which anything was refused is a failure: the one line says how much, and why. `what` ends with
     /// the verb: "rows were".
-    pub(crate) fn judge_whole(&self, file: &Path, all: u64, what: &str) -> Result<(), Failure> {
+    pub(crate) fn judge(&self, file: &Path, all: u64, what: &str) -> Result<(), Failure> {
         self.printer.flush();
         if self.count == 0 {
             return Ok(());
@@ -103,26 +88,9 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_and_one_of_which_nothing_was_taken_are_failures() {
-        let file = Path::new("a.ndjson");
-        let judged = |reasons: &[&str], all| {
-            let judged = refused(reasons).judge(file, all, "events");
-            judged.map_err(|failure| (failure.code, failure.said))
-        };
-        assert_eq!(judged(&[], 0), Ok(()));
-        assert_eq!(judged(&["no event"], 2), Ok(()));
-        let (code, said) = judged(&["no event"], 1).unwrap_err();
-        assert_eq!((code, said.as_str()), (3, "a.ndjson: none of the 1 events was taken"));
-        let damage = format!("unexpected end of file; {CUT_OFF}");
-        assert!(judged(&[&damage], 9).unwrap_err().1.contains("damaged"));
-    }
-
-    #[test]
     fn what_was_refused_is_told_by_its_cause() {
         let judged = |reasons: &[&str], all| {
-            refused(reasons)
-                .judge_whole(Path::new("a.csv"), all, "rows were")
-                .map_err(|bad| bad.said)
+            refused(reasons).judge(Path::new("a.csv"), all, "rows were").map_err(|bad| bad.said)
         };
         assert_eq!(judged(&[], 3), Ok(()));
         let mixed =

@@ -103,7 +103,8 @@ impl Reading {
 
 fn text_of(file: Option<&Path>) -> Result<String, Status> {
     let Some(file) = file else { return Ok(String::new()) };
-    let text = super::events::read_text(file)
+    let text = formats::read_text(file, None)
+        .map_err(|error| error.to_string())
         .and_then(|it| if it.is_empty() { Err("it is empty".to_owned()) } else { Ok(it) });
     text.map_err(|why| Status::invalid_argument(format!("{}: {why}", file.display())))
 }

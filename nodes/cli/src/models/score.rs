@@ -22,7 +22,7 @@ pub(crate) struct ScoreArgs {
         "entity", "explain", "readings", "record", "purpose", "reviewer", "priority", "min_log_index", "request",
     ])]
     file: Option<PathBuf>,
-    /// With --file: where the rows go with their scores; .csv, .tsv, .parquet, or - for standard output
+    /// With --file: where the rows go with their scores; .csv, .tsv, .xlsx, .parquet, or - for standard output
     #[arg(long, conflicts_with = "entity")]
     out: Option<PathBuf>,
     /// The version; empty for what the routing policy says
@@ -46,7 +46,7 @@ pub(crate) struct ScoreArgs {
     /// safety, normal or batch; only lowers what the model's manifest says
     #[arg(long, default_value = "")]
     priority: String,
-    /// Waits until the state has reached this log index
+    /// Waits only until the state has reached this log index, instead of every earlier write
     #[arg(long, default_value_t = 0)]
     min_log_index: u64,
     /// NAME=NUMBER, a value that the view takes from the call; may be given several times
@@ -77,7 +77,11 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         readings: args.readings,
         request: args.request.into_iter().collect(),
     };
-    let answer = rpc!(args.remote.client()?, scores_client.score(request)).await?;
+    let client = match args.min_log_index {
+        0 => args.remote.linearizable_client()?,
+        _ => args.remote.client()?,
+    };
+    let answer = rpc!(client, scores_client.score(request)).await?;
     if args.remote.format == Format::Json {
         println!("{}", messages::score(&answer));
         return Ok(());

@@ -34,7 +34,7 @@ pub(crate) async fn run(
 }
 
 async fn score(remote: &Remote, model: &str, file: &Path, out: &Path) -> anyhow::Result<()> {
-    let client = &remote.client()?;
+    let client = &remote.linearizable_client()?;
     std::fs::metadata(file).with_context(|| file.display().to_string())?;
     let known = likely_headings(client, model).await;
     let is_heading = |cell: &str| known.iter().any(|name| name.eq_ignore_ascii_case(cell));
@@ -143,8 +143,8 @@ struct Scorer<'a> {
 
 impl Scorer<'_> {
     async fn call(&self, rows: Vec<TableRow>) -> anyhow::Result<PredictResponse> {
-        let request =
-            PredictRequest { model: self.model.to_owned(), columns: self.columns.clone(), rows };
+        let (model, columns) = (self.model.to_owned(), self.columns.clone());
+        let request = PredictRequest { model, columns, rows, ..PredictRequest::default() };
         let answer = rpc!(self.client, scores_client.predict(request));
         Ok(answer.await?)
     }
@@ -168,6 +168,7 @@ impl Scorer<'_> {
                        error,
                        departed,
                        coverage,
+                       ..
                    }| {
             Prediction { score, band, version, overridden, defaulted, error, departed, coverage }
         };

@@ -39,7 +39,7 @@ pub(crate) enum PersonCommand {
         /// The resident's key
         key: String,
         /// How it is known that the person lives here
-        #[arg(long = "reason", alias = "why", value_name = "REASON")]
+        #[arg(long = "reason", value_name = "REASON")]
         why: String,
     },
     /// Prints everything that is kept about a person: as text, or as data with --format json
@@ -73,7 +73,7 @@ pub(crate) struct RequestArgs {
     /// The key of a resident or a relative
     key: String,
     /// The reason, such as the request's number. It is stored, so do not include a name
-    #[arg(long, alias = "why", default_value = "the person's request")]
+    #[arg(long, default_value = "the person's request")]
     reason: String,
     /// Who orders it, on a cluster without sign-in
     #[arg(long, actor_or_user = "")]
@@ -94,7 +94,7 @@ enum Action {
 }
 
 pub(crate) async fn run(command: PersonCommand, remote: &Remote) -> anyhow::Result<()> {
-    let (client, format) = (remote.client()?, remote.format);
+    let (client, format) = (remote.linearizable_client()?, remote.format);
     let (request, action, verb) = match command {
         PersonCommand::Reveal { key } => return identity::reveal(&client, &key, format).await,
         PersonCommand::Set(args) => return identity::set(&client, args, format).await,

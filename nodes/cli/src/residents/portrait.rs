@@ -9,7 +9,7 @@ use crate::terminal::paging;
 use clap::{Args, ValueEnum};
 use client::rpc;
 use client::{Client, people_client};
-use portrait::{FOUND_MAX, Sheet};
+use portrait::{LISTED_MAX, Sheet};
 use proto::hearth::{FindPeopleRequest, GetPortraitRequest, Person, PersonHome};
 use reports::Language;
 use serde_json::{Value, json};
@@ -47,7 +47,7 @@ enum Form {
 pub(crate) async fn run(args: PortraitArgs) -> anyhow::Result<()> {
     let PortraitArgs { resident, form, language, out, limit, remote } = args;
     let language: Language = language.parse()?;
-    let client = remote.client()?;
+    let client = remote.linearizable_client()?;
     let Person { resident_key: key, home, .. } =
         one(&client, &resident.join(" "), limit, &remote).await?;
     let Some(form) = form else {
@@ -77,11 +77,10 @@ pub(crate) async fn sheet(client: &Client, key: &str, language: Language) -> any
 /// The one who is meant. Where several are, they are listed.
 async fn one(client: &Client, words: &str, limit: u32, remote: &Remote) -> anyhow::Result<Person> {
     let (people, left_out) =
-        paging::collect(client, limit, FOUND_MAX as u32, |channel, behind, limit| async move {
+        paging::collect(client, limit, LISTED_MAX as u32, |channel, behind, limit| async move {
             let request = FindPeopleRequest { words: words.to_owned(), limit, behind };
             let page = people_client(channel).find(request).await?.into_inner();
-            // An older node says only that there are more.
-            Ok((page.people, page.behind, page.left_out.max(u64::from(page.more))))
+            Ok((page.people, page.behind, page.left_out))
         })
         .await?;
     match people.as_slice() {

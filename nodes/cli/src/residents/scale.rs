@@ -186,13 +186,11 @@ fn score_table(
     for note in sheet.notes() {
         eprintln!("{}: {note}", file.display());
     }
-    refused.judge(file, all, "assessments")?;
-    write(out, register, &rows)?;
-    println!("{}: {} of {all} assessments", out.display(), rows.len());
-    if let Err(part) = refused.judge_whole(file, all, "rows were") {
-        eprintln!("{}", part.said);
+    if !rows.is_empty() || all == 0 {
+        write(out, register, &rows)?;
+        println!("{}: {} of {all} assessments", out.display(), rows.len());
     }
-    Ok(())
+    Ok(refused.judge(file, all, "assessments were")?)
 }
 
 impl Reading {

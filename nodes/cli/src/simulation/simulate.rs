@@ -1,11 +1,12 @@
 //! `hearth simulate` and `hearth load`.
 
 use super::folder::{Folder, PAST, is_as_written};
-use crate::analytics::sql::{connect, failure};
+use crate::analytics::sql::{connect_at, failure};
 use crate::args::Remote;
 use crate::ingestion::event_file::to_replay;
 use crate::ingestion::events::{EVENTS_PER_REQUEST, Sent};
 use crate::ingestion::key_warnings::warn_of_parquet;
+use crate::ingestion::refused_lines::RefusedLines;
 use crate::terminal::output::Failure;
 use crate::terminal::progress::Progress;
 use anyhow::Context as _;
@@ -13,15 +14,13 @@ use arrow::array::RecordBatch;
 use chrono::NaiveDate;
 use clap::Args;
 use client::Client;
-use formats::events;
+use formats::{LineError, TextLines, events};
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use proto::hearth::Event;
 use replica::clock::now_us;
 use schema::civil;
 use schema::table::{Mode, Table};
 use simulate::{District, FIRST_DISTRICT, Past, Plan};
-use std::fs::File;
-use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use warehouse::MIN_LOG_INDEX_HEADER;
@@ -98,10 +97,11 @@ pub(crate) fn write_district(plan: &Plan, out: &Path) -> anyhow::Result<usize> {
 }
 
 /// What a load has put in.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Debug, Default)]
 pub(crate) struct Loaded {
     pub(crate) rows: u64,
     pub(crate) sent: Sent,
+    refused: RefusedLines,
     /// Every node's warehouse shows it.
     is_shown: bool,
 }
@@ -143,9 +143,10 @@ pub(crate) async fn load(dir: &Path, remote: &Remote) -> anyhow::Result<()> {
     };
     println!(
         "{} rows; {} events accepted, {} duplicates, {} rejected; {shown}",
-        loaded.rows, loaded.sent.accepted, loaded.sent.duplicates, loaded.sent.rejected
+        loaded.rows, loaded.sent.accepted, loaded.sent.duplicates, loaded.refused.count
     );
-    Ok(())
+    let all = loaded.sent.accepted + loaded.sent.duplicates + loaded.refused.count;
+    Ok(loaded.refused.judge(dir, all, "events were")?)
 }
 
 /// The registers, then the days of events; returns when every node's warehouse shows them, or is far behind.
@@ -211,7 +212,7 @@ async fn load_table(
 ) -> anyhow::Result<()> {
     let rows = |batches: &[RecordBatch]| batches.iter().map(|it| it.num_rows() as u64).sum::<u64>();
     let all = rows(batches).max(1);
-    let mut client = connect(remote).await?;
+    let mut client = connect_at(remote, "local").await?;
     for part in batches.chunks(BATCHES_PER_INGEST) {
         client.ingest_part(table.name, part.to_vec()).await.map_err(|error| failure(&error))?;
         let count = rows(part);
@@ -241,15 +242,23 @@ async fn load_events(
     (loaded, course): (&mut Loaded, &mut Course),
 ) -> anyhow::Result<()> {
     let answers = stream::iter(batches(file)?)
-        .map(|batch| async {
-            let (batch, bytes) = batch?;
-            Ok::<_, anyhow::Error>((client.append(batch).await?, bytes))
+        .map(|mut part| async move {
+            let events = std::mem::take(&mut part.events);
+            let answer = if events.is_empty() { None } else { Some(client.append(events).await?) };
+            Ok::<_, anyhow::Error>((answer.unwrap_or_default(), part))
         })
         .buffered(REQUESTS_IN_FLIGHT);
     let mut answers = std::pin::pin!(answers);
-    while let Some((answer, bytes)) = answers.try_next().await? {
-        loaded.sent.add(&answer);
-        course.add(bytes, loaded);
+    while let Some((answer, part)) = answers.try_next().await? {
+        loaded.sent.count(&answer);
+        let rejected = answer.rejected.into_iter().map(|it| LineError {
+            line: part.lines.get(it.position as usize).copied().unwrap_or(0),
+            reason: it.reason,
+        });
+        for error in part.bad.into_iter().chain(rejected) {
+            loaded.refused.add(file, &error);
+        }
+        course.add(part.bytes, loaded);
     }
     Ok(())
 }
@@ -264,24 +273,39 @@ fn as_history(mut event: schema::Event, plan: &rules::Plan) -> Event {
     event.into()
 }
 
-/// The events of a file, request by request, with the bytes that they take in it.
-fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<(Vec<Event>, u64)>>> {
-    let mut lines = BufReader::new(File::open(file)?).lines();
+/// The lines of a file that make one request.
+#[derive(Default)]
+struct Part {
+    events: Vec<Event>,
+    /// The line of each event.
+    lines: Vec<u64>,
+    bad: Vec<LineError>,
+    bytes: u64,
+}
+
+fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = Part>> {
+    let mut lines = TextLines::open(file, None)?.peekable();
     let built_in = std::sync::Arc::clone(rules::Conditions::default().plan());
     Ok(std::iter::from_fn(move || {
-        let (mut batch, mut bytes) = (Vec::with_capacity(EVENTS_PER_REQUEST), 0);
-        while batch.len() < EVENTS_PER_REQUEST
-            && let Some(line) = lines.next()
-        {
-            match line.map_err(|error| error.to_string()).and_then(|line| {
-                bytes += line.len() as u64 + 1;
-                events::ndjson(line.as_bytes())
-            }) {
-                Ok(events) => batch.extend(events.into_iter().map(|it| as_history(it, &built_in))),
-                Err(said) => return Some(Err(Failure::refused(said).into())),
+        lines.peek()?;
+        let mut part = Part::default();
+        for read in lines.by_ref().take(EVENTS_PER_REQUEST) {
+            match read {
+                Ok((_, text)) if text.trim().is_empty() => {}
+                Ok((line, text)) => {
+                    part.bytes += text.len() as u64 + 1;
+                    match events::event(&text) {
+                        Ok(event) => {
+                            part.events.push(as_history(event, &built_in));
+                            part.lines.push(line);
+                        }
+                        Err(reason) => part.bad.push(LineError { line, reason }),
+                    }
+                }
+                Err(error) => part.bad.push(error),
             }
         }
-        (!batch.is_empty()).then_some(Ok((batch, bytes)))
+        Some(part)
     }))
 }
 

@@ -16,7 +16,7 @@ use proto::hearth::{
     StepPayoutResponse,
 };
 use replica::clock::now_us;
-use std::io::{Read as _, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 /// A step may compute a whole district's month.
@@ -66,12 +66,13 @@ pub(crate) enum PayoutCommand {
         said: Said,
     },
     /// Changes one person's payouts: hold them up to a month's batches, release them, give_back returned money to the
-    /// budget, or withdraw them from an unsealed batch
+    /// budget, or withdraw them from an unsealed batch. Of lines marked `listed_as_paid`, say `paid_elsewhere` or
+    /// `pay_anyway`.
     One {
-        #[arg(value_parser = ["hold", "release", "give_back", "withdraw"])]
+        #[arg(value_parser = ["hold", "release", "give_back", "withdraw", "paid_elsewhere", "pay_anyway"])]
         step: String,
         resident: String,
-        /// The policy's id; withdraw takes the lines of all policies without it
+        /// The policy's id; without it, a step in a batch takes the lines of all policies
         #[arg(long, default_value = "")]
         policy: String,
         /// The batch's id
@@ -83,6 +84,14 @@ pub(crate) enum PayoutCommand {
         /// The year, such as 2027
         #[arg(long, default_value_t = 0)]
         year: u32,
+        #[command(flatten)]
+        said: Said,
+    },
+    /// Decides all lines of a batch for months that an imported list says were paid
+    Listed {
+        #[arg(value_parser = ["paid_elsewhere", "pay_anyway"])]
+        decision: String,
+        batch: String,
         #[command(flatten)]
         said: Said,
     },
@@ -174,7 +183,7 @@ pub(crate) struct Said {
     #[arg(long, actor_or_user = "operator")]
     by: String,
     /// The reason
-    #[arg(long = "reason", alias = "why", value_name = "REASON", default_value = "")]
+    #[arg(long = "reason", value_name = "REASON", default_value = "")]
     why: String,
 }
 
@@ -266,12 +275,7 @@ fn read_answer(file: &Path, encoding: Option<Encoding>) -> anyhow::Result<(Strin
 
 /// A bank's file, in whatever encoding the bank writes.
 fn read(file: &Path, encoding: Option<Encoding>) -> anyhow::Result<String> {
-    let mut text = String::new();
-    let mut lines = formats::open_text(file, encoding)?;
-    lines
-        .read_to_string(&mut text)
-        .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))?;
-    Ok(text)
+    Ok(formats::read_text(file, encoding)?)
 }
 
 fn form(file: Option<PathBuf>) -> anyhow::Result<String> {
@@ -369,6 +373,7 @@ pub(crate) async fn run(command: PayoutCommand, remote: &Remote) -> anyhow::Resu
             let policy_id = policy;
             StepPayoutRequest { resident, policy_id, month, year, ..request(&step, batch, said) }
         }
+        PayoutCommand::Listed { decision, batch, said } => request(&decision, batch, said),
         PayoutCommand::Recover(args) => recover(args)?,
         PayoutCommand::File { batch } => return file(&client, batch).await,
         PayoutCommand::Payee { resident, to: payee, policy: policy_id, said } => {

@@ -84,8 +84,7 @@ pub(crate) async fn run(command: PolicyCommand, remote: &Remote) -> anyhow::Resu
 }
 
 fn read(file: &Path) -> Result<String, Failure> {
-    std::fs::read_to_string(file)
-        .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))
+    formats::read_text(file, None).map_err(|error| Failure::refused(error.to_string()))
 }
 
 /// A policy without faults.

@@ -65,7 +65,7 @@ pub(crate) struct ChangeArgs {
     #[arg(long, actor())]
     actor: String,
     /// The reason
-    #[arg(long = "reason", alias = "why", value_name = "REASON", default_value = "")]
+    #[arg(long = "reason", value_name = "REASON", default_value = "")]
     why: String,
 }
 
@@ -107,8 +107,7 @@ pub(crate) async fn text(policy: &str, remote: &Remote) -> anyhow::Result<String
 }
 
 fn read(file: &Path) -> Result<String, Failure> {
-    std::fs::read_to_string(file)
-        .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))
+    formats::read_text(file, None).map_err(|error| Failure::refused(error.to_string()))
 }
 
 async fn push(client: &Client, files: &[PathBuf], author: &str) -> anyhow::Result<()> {

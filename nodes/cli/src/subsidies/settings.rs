@@ -4,16 +4,11 @@ use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
 use crate::terminal::output::time_text;
-use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use client::subsidies_client;
 use proto::hearth::change_setting_request::Value;
 use proto::hearth::{ChangeSettingRequest, GetSettingsRequest};
-use std::io::Read as _;
-use std::path::{Path, PathBuf};
-
-/// More than a node accepts, so that the node names its limit.
-const READ_BYTES_MAX: u64 = 1 << 20;
+use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SettingsCommand {
@@ -36,7 +31,6 @@ pub(crate) enum SettingsCommand {
         by: SettingActor,
     },
     /// Sets the time zone of days, nights, shifts and schedules; UTC+8 by default
-    #[command(aliases = ["timezone", "zone"])]
     TimeZone {
         /// An IANA name such as Europe/Berlin, or an offset such as +06:00
         #[arg(allow_hyphen_values = true)]
@@ -66,7 +60,7 @@ pub(crate) async fn run(command: SettingsCommand, remote: &Remote) -> anyhow::Re
             Some(request(Value::District(code), replace, by))
         }
         SettingsCommand::Holidays { file, by } => {
-            Some(request(Value::Holidays(read(&file)?), false, by))
+            Some(request(Value::Holidays(formats::read_text(&file, None)?), false, by))
         }
     };
     let client = remote.client()?;
@@ -89,13 +83,4 @@ pub(crate) async fn run(command: SettingsCommand, remote: &Remote) -> anyhow::Re
         eprintln!("{warning}");
     }
     Ok(())
-}
-
-/// UTF-8 where the file is that, else GB18030.
-fn read(file: &Path) -> anyhow::Result<String> {
-    let fallback = file.is_file().then_some("gb18030").and_then(|name| name.parse().ok());
-    let mut reader = formats::open_text(file, fallback)?.take(READ_BYTES_MAX);
-    let mut text = String::new();
-    reader.read_to_string(&mut text).with_context(|| file.display().to_string())?;
-    Ok(text)
 }

@@ -41,8 +41,8 @@ pub(crate) async fn run(command: ViewCommand, remote: &Remote) -> anyhow::Result
     let client = remote.client()?;
     match command {
         ViewCommand::Push { file, author } => {
-            let text = std::fs::read_to_string(&file)
-                .map_err(|error| Failure::refused(format!("{}: {error}", file.display())))?;
+            let text = formats::read_text(&file, None)
+                .map_err(|error| Failure::refused(error.to_string()))?;
             let request = PushViewRequest { text, author };
             let pushed = rpc!(client, views_client.push(request)).await?;
             for note in [&pushed.memory, &pushed.warning].into_iter().filter(|it| !it.is_empty()) {

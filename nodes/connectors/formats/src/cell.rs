@@ -81,6 +81,7 @@ pub fn cell_of(
     };
     let cell = found?.ok_or_else(|| place.refuse(value, advice(column.kind)))?;
     let cell = crate::site::cleaned(table, at, cell)?;
+    schema::identity::check_pseudonym(column.name, cell.as_text().unwrap_or_default())?;
     if let Some((min, max)) = known.and_then(|known| known.range)
         && cell.as_number().is_some_and(|it| !(f64::from(min)..=f64::from(max)).contains(&it))
     {

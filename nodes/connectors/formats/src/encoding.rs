@@ -7,11 +7,11 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-mod judged;
-
-pub(crate) use judged::Judged;
+mod detect;
 
 const BLOCK_BYTES: usize = 64 << 10;
+/// Of a text that is read whole.
+const TEXT_BYTES_MAX: u64 = 256 << 20;
 /// Stands for bytes that mean nothing in their encoding. UTF-8 never has it, so whoever reads the line
 /// sees that it is damaged.
 const NO_LETTER: u8 = 0xff;
@@ -43,38 +43,49 @@ impl Encoding {
     }
 }
 
-/// A file of text, unpacked while it is read where its name ends in `.gz`. Of one that is written in
-/// GB18030 from end to end, though nobody says so, nothing is read: some of its lines could pass for other
-/// letters. In any other file that is not all UTF-8 each damaged line stands for itself. One that is UTF-8
-/// from end to end is read so whatever is said.
+/// A text file as UTF-8, unpacked while it is read if its name ends in `.gz`. A damaged line is not valid UTF-8.
 pub fn open_text(
     file: &Path,
     encoding: Option<Encoding>,
 ) -> Result<Box<dyn BufRead + Send>, TextError> {
-    open_judged(file, encoding).map(|(text, _)| text)
+    open_detected(file, encoding).map(|(text, _)| text)
 }
 
-/// The same, and what it is read as.
-pub(crate) fn open_judged(
+/// The same, with the encoding that it is read in.
+pub(crate) fn open_detected(
     file: &Path,
-    said: Option<Encoding>,
+    given: Option<Encoding>,
 ) -> Result<(Box<dyn BufRead + Send>, Encoding), TextError> {
-    let mut encoding = said.unwrap_or_default();
-    // A pipe gives its bytes once; there each line stands for itself.
-    if file.is_file() {
-        let mut text = plain(file)?;
-        // What cannot be read at all is told by whoever reads it next.
-        let first = text.fill_buf().unwrap_or_default();
-        if NO_TEXT.iter().any(|begins| first.starts_with(begins)) {
-            return Err(TextError::NoText { file: file.to_owned() });
-        }
-        let judged = Judged::of(text, said);
-        if let Some(line) = judged.guessed_at {
-            return Err(TextError::NotUtf8 { file: file.to_owned(), line });
-        }
-        encoding = judged.encoding;
+    let mut input = plain(file)?;
+    // Whoever reads it next gets the error.
+    let first = input.fill_buf().unwrap_or_default();
+    if NO_TEXT.iter().any(|begins| first.starts_with(begins)) {
+        return Err(TextError::NoText { file: file.to_owned() });
     }
-    Ok((Box::new(Decoded::new(plain(file)?, encoding)), encoding))
+    let encoding = if file.is_file() {
+        Encoding::detect(plain(file)?, given)
+    } else {
+        Encoding::detect_at_start(first, given)
+    };
+    Ok((Box::new(Decoded::new(input, encoding)), encoding))
+}
+
+/// A whole text file. A damaged one is refused with its line.
+pub fn read_text(file: &Path, given: Option<Encoding>) -> Result<String, TextError> {
+    let ((input, encoding), mut bytes) = (open_detected(file, given)?, Vec::new());
+    let file = file.to_owned();
+    match input.take(TEXT_BYTES_MAX + 1).read_to_end(&mut bytes) {
+        Ok(read) if read as u64 > TEXT_BYTES_MAX => Err(TextError::TooLarge { file }),
+        Ok(_) => whole(bytes).map_err(|line| TextError::Damaged { file, line, encoding }),
+        Err(source) => Err(TextError::Unreadable { file, source }),
+    }
+}
+
+/// What [`Decoded`] gave as a text, or else the number of its first damaged line.
+pub(crate) fn whole(bytes: Vec<u8>) -> Result<String, usize> {
+    String::from_utf8(bytes).map_err(|error| {
+        error.as_bytes()[..error.utf8_error().valid_up_to()].split(|byte| *byte == b'\n').count()
+    })
 }
 
 fn plain(file: &Path) -> Result<BufReader<Box<dyn Read + Send>>, TextError> {
@@ -91,11 +102,10 @@ fn plain(file: &Path) -> Result<BufReader<Box<dyn Read + Send>>, TextError> {
 pub enum TextError {
     #[error("{}: {source}", file.display())]
     Unreadable { file: PathBuf, source: io::Error },
-    #[error(
-        "{} is not UTF-8 at line {line}: give --encoding gb18030 if it came from a Chinese Excel, or --encoding utf-8 to leave such lines out",
-        file.display()
-    )]
-    NotUtf8 { file: PathBuf, line: u64 },
+    #[error("{} line {line}: the line is not {}", file.display(), encoding.name())]
+    Damaged { file: PathBuf, line: usize, encoding: Encoding },
+    #[error("{} has more than {} MiB of text", file.display(), TEXT_BYTES_MAX >> 20)]
+    TooLarge { file: PathBuf },
     #[error("{} is a workbook or an archive: save its table as CSV UTF-8", file.display())]
     NoText { file: PathBuf },
 }
@@ -193,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_in_an_unknown_encoding_is_refused_before_a_line_is_read() {
+    fn a_file_needs_no_option_and_a_damaged_one_names_its_line() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("rows.csv");
         let text = format!("{}{TEXT}", "a,b\n".repeat(50_000));
@@ -204,15 +214,11 @@ mod tests {
         assert!(
             said.ends_with("rows.xlsx is a workbook or an archive: save its table as CSV UTF-8")
         );
-        let said = open_text(&file, None).err().unwrap().to_string();
-        assert!(said.contains("rows.csv is not UTF-8 at line 50001: give --encoding gb"), "{said}");
-        let mut read = String::new();
-        let named = open_text(&file, "gb18030".parse().ok());
-        named.ok().unwrap().read_to_string(&mut read).unwrap();
-        assert!(read == text);
-        for whole in [text.as_bytes(), &[text.as_bytes(), b"\xff\n"].concat()] {
-            std::fs::write(&file, whole).unwrap();
-            assert!(open_text(&file, None).is_ok(), "one damaged line is no other encoding");
+        assert!(read_text(&file, None).unwrap() == text);
+        for bytes in [text.as_bytes(), &GB18030.encode(&text).0] {
+            std::fs::write(&file, [bytes, b"\xff\n"].concat()).unwrap();
+            let said = read_text(&file, None).unwrap_err().to_string();
+            assert!(said.contains("rows.csv line 50004: the line is not "), "{said}");
         }
     }
 }

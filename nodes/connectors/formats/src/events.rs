@@ -91,7 +91,8 @@ pub fn texts(body: &[u8]) -> Box<dyn Iterator<Item = &[u8]> + '_> {
 }
 
 /// One event a line; empty lines are passed over. The first bad line is the error.
-pub fn ndjson(body: &[u8]) -> Result<Vec<Event>, String> {
+#[cfg(test)]
+pub(crate) fn ndjson(body: &[u8]) -> Result<Vec<Event>, String> {
     lines(body).map(|outcome| outcome.map_err(|(reason, _)| reason)).collect()
 }
 

@@ -114,9 +114,6 @@ impl FeedColumns {
                 headings[at]
             ));
         }
-        notes.extend(
-            stored.iter().filter_map(|(at, it)| fen_note(&headings[*at], it.column, reading)),
-        );
         let default_day = told.day.clone().unwrap_or_default();
         Ok(Self { headings: headings.to_vec(), stored, since, default_day, seq, deleted, notes })
     }
@@ -194,14 +191,6 @@ impl FeedColumns {
         }
         Ok(line.to_string())
     }
-}
-
-/// Offices write money in yuan, and a heading like 价格 does not say that the column holds fen.
-fn fen_note(heading: &str, column: &str, reading: &FeedReading) -> Option<String> {
-    let has_unit = reading.units.contains_key(column) || plain(heading).ends_with("fen");
-    (column.ends_with("_fen") && !has_unit).then(|| {
-        format!("{heading} is read as fen (0.01 yuan); for yuan write {column} = \"元\" under [units] of the feed file")
-    })
 }
 
 /// Whether a text is a number, but for what its comma means.

@@ -5,6 +5,7 @@ use registers::feeds::{FeedSpec, NO_WAY_BACK, bit};
 use registers::{FeedRow, ToldRow};
 use schema::Zone;
 use schema::event::{TIME_AHEAD_MAX_US, TIME_MIN_US};
+use schema::identity::check_pseudonym;
 use schema::table::{Cell, ColumnType, Mode, Table, encode_row};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -177,7 +178,13 @@ fn read_row(
             return Err(format!("feed {} does not own {}.{name}", spec.feed, table.name));
         }
         if let Some(cell) = cells.get_mut(at) {
-            *cell = cell_of(table, at, value, zone)?;
+            // Earlier releases stored citizen numbers as keys, and such a record can be withdrawn.
+            let old_key =
+                value.as_str().filter(|it| line.deleted && check_pseudonym(name, it).is_err());
+            *cell = match old_key {
+                Some(key) => Cell::text(key),
+                None => cell_of(table, at, value, zone)?,
+            };
         }
         if at >= table.key {
             said |= bit(at);
@@ -312,6 +319,18 @@ mod tests {
         assert!(read("resident", &[], &line.replace("resident_key", "id_mask")).is_err());
         let check = r#"{"seq":1,"time_us":1780000000000000,"deleted":true,"row":{"org_id":"o","check_id":"c"}}"#;
         assert!(read("supervision_event", &[], check).unwrap_err().contains("never deleted"));
+    }
+
+    #[test]
+    fn a_citizen_number_is_no_key_and_can_be_withdrawn() {
+        let line = r#"{"time":"2026-05-29","row":{"resident_key":"330121310414965","sex":"M"}}"#;
+        let said = read("resident", &[], line).unwrap_err();
+        assert!(said.contains("no key") && !said.contains("3301"), "{said}");
+        assert!(
+            read("resident", &[], &line.replace("\"row", "\"deleted\":true,\"row")).unwrap().gone
+        );
+        let device = r#"{"time":"2026-05-29","row":{"device_id":"330121310414965","kind":"sos"}}"#;
+        assert!(read("device", &[], device).is_ok(), "an IMEI may look like an old number");
     }
 
     #[test]

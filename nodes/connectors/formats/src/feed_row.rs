@@ -75,6 +75,21 @@ impl FeedWords {
         own || self.headings.contains_key(&heading)
     }
 
+    /// Refuses money whose unit neither its heading nor the declaration states. Offices write yuan, and columns hold fen.
+    pub fn check_money(&self, heading: &str, at: usize) -> Result<(), String> {
+        let column = self.table.columns.get(at).map_or("", |column| column.name);
+        let says_fen = || {
+            let heading = heading.trim().to_lowercase();
+            ["fen", "(分)", "（分）"].iter().any(|unit| heading.ends_with(unit))
+        };
+        if !column.ends_with("_fen") || self.units.contains_key(&at) || says_fen() {
+            return Ok(());
+        }
+        Err(format!(
+            "{heading} has no unit of money: write {column} = \"元\" or \"分\" under [units] of the feed file"
+        ))
+    }
+
     /// Whether the declaration has words for the column's codes.
     pub(crate) fn has_codes(&self, at: usize) -> bool {
         self.codes.contains_key(&at)
@@ -125,6 +140,9 @@ impl FeedWords {
                 }
             };
             let column = self.table.columns.get(at).map_or("", |column| column.name);
+            if !value.is_null() {
+                self.check_money(&name, at)?;
+            }
             let told = self.value(at, &value).map_err(|said| format!("{name} {value} {said}"))?;
             has_changed |= told.is_some() || column != name;
             if read.insert(column.to_owned(), told.unwrap_or(value)).is_some() {
@@ -245,6 +263,15 @@ mod tests {
             assert_eq!(read(json!(nothing)).unwrap()["amount_fen"], json!(nothing));
         }
         assert_eq!(read(json!("1,5")).unwrap_err(), "amount_fen \"1,5\" is no number");
+    }
+
+    #[test]
+    fn money_needs_a_unit() {
+        let row = json!({ "金额": 100 });
+        assert!(read("subsidy", "", &row).unwrap_err().starts_with("金额 has no unit of money"));
+        let in_fen = read("subsidy", "[units]\namount_fen = \"分\"", &row);
+        assert_eq!(in_fen.unwrap()["amount_fen"], json!("100"));
+        assert!(read("subsidy", "", &json!({ "amount_fen": 100 })).is_ok());
     }
 
     #[test]

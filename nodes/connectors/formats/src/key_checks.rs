@@ -1,7 +1,6 @@
 //! Warnings about the keys of one file or request: keys that occur twice, and references to rows that do not exist.
 
 use schema::dictionary::referenced_table;
-use schema::identity::CitizenNumber;
 use schema::table::{Cell, Mode, Table, encode_row};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -23,8 +22,6 @@ pub struct KeyChecks {
     seen: HashMap<u64, (u64, u64)>,
     repeats: Vec<String>,
     repeats_total: usize,
-    /// The first row that has a citizen number for a key.
-    citizen_number_at: Option<u64>,
     references: Vec<Reference>,
 }
 
@@ -105,19 +102,12 @@ impl KeyChecks {
             seen: HashMap::new(),
             repeats: Vec::new(),
             repeats_total: 0,
-            citizen_number_at: None,
             references: references.collect(),
         }
     }
 
     /// Rows of one key with different times are versions, not repeats.
     pub fn add(&mut self, line: u64, time_us: i64, row: &[Cell]) {
-        let people = self.table.columns.iter().zip(row).filter(|it| it.0.name.ends_with("_key"));
-        let is_number = |key: &str| key.len() >= 15 && CitizenNumber::parse(key).is_ok();
-        if self.citizen_number_at.is_none() && people.filter_map(|it| it.1.as_text()).any(is_number)
-        {
-            self.citizen_number_at = Some(line);
-        }
         for reference in &mut self.references {
             if let Some(Cell::Text(key)) = row.get(reference.at) {
                 reference.pending.entry(key.clone()).or_insert((line, 0)).1 += 1;
@@ -171,13 +161,6 @@ impl KeyChecks {
         if self.seen.len() == KEYS_MAX {
             warnings.push(format!("only the first {KEYS_MAX} keys were checked for repeats"));
         }
-        warnings.extend(self.citizen_number_at.map(|line| {
-            format!(
-                "citizen numbers are used as keys (first in {} {line}): they are stored in clear, and each \
-                 spelling is another person; `hearth import` makes pseudonymous keys",
-                self.unit
-            )
-        }));
         let dangling = self.references.iter().filter(|it| it.unknown_rows > 0);
         warnings.extend(dangling.map(|it| it.warning(self.table.columns[it.at].name, self.unit)));
         warnings

@@ -67,7 +67,7 @@ pub mod zone;
 pub use block::{Receipt, Refusal, Register, mark_replay};
 pub use builtin::{BUILTIN, builtin};
 pub use csv_rows::CsvRows;
-pub use encoding::{Encoding, TextError, open_text};
+pub use encoding::{Encoding, TextError, open_text, read_text};
 pub use event_id::{content_id, minute};
 pub use feed_columns::{FeedColumns, Told};
 pub use feed_day::{Around, day_in, month_end_in, month_ends_in, names_part_of_month};

@@ -1,7 +1,7 @@
 //! The lines of a file that somebody else wrote: bounded, numbered, and over at the first error of the
 //! file itself.
 
-use crate::encoding::{Encoding, TextError, open_judged};
+use crate::encoding::{Encoding, TextError, open_detected};
 use crate::{CUT_OFF, LineError};
 use std::io::BufRead;
 use std::path::Path;
@@ -22,9 +22,8 @@ pub struct TextLines {
 }
 
 impl TextLines {
-    /// Without an encoding the whole file has to be UTF-8; with one, bad lines are told one by one.
     pub fn open(file: &Path, encoding: Option<Encoding>) -> Result<Self, TextError> {
-        let (input, encoding) = open_judged(file, encoding)?;
+        let (input, encoding) = open_detected(file, encoding)?;
         Ok(Self::new(input, encoding))
     }
 

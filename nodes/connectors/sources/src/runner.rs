@@ -136,7 +136,7 @@ pub fn spawn(
     let mut all: Vec<(Box<dyn Source>, u32)> = Vec::new();
     #[cfg(feature = "connectors")]
     for source in &sources.database {
-        all.push((Box::new(source.clone()), source.every_s));
+        all.push((Box::new(crate::database::Poller::new(source.clone())), source.every_s));
     }
     for source in &sources.folder {
         all.push((Box::new(crate::folder::Watcher::new(source.clone())), source.every_s));
@@ -179,7 +179,7 @@ async fn attempt(context: &Context, source: &mut dyn Source, every_s: u32) {
     let is_current = reach_level(&context.replica, ReadLevel::Linearizable).await.is_ok();
     let level = context.replica.machine().read().level();
     let mut pause_s = 1;
-    if is_current && level >= Level::IMPORTS {
+    if is_current && level >= Level::V1 {
         let result = source.read(context).await;
         pause_s = if result.is_ok() { every_s } else { every_s.min(RETRY_MAX_S) };
         context.report(result).await;

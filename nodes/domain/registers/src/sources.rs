@@ -26,7 +26,7 @@ pub struct SourcePosition {
     pub watermark: Option<String>,
     /// A digest of the rows with exactly that value.
     pub ties: u64,
-    /// A digest of the rows without a value.
+    /// A digest of the rows without a value, and of the last ones below the watermark.
     pub unmarked: u64,
 }
 

@@ -322,6 +322,9 @@ pub struct Plan {
     /// Its title names some days of a month, and nobody has said that the month is complete with it.
     #[serde(skip)]
     pub is_part_of_month: bool,
+    /// Nobody has said yet whether a roster's community is the place of registration, so it does not count as that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_registration_open: bool,
     /// One for each heading of the table, in its order.
     pub columns: Vec<PlannedColumn>,
     /// What the title or a heading says of all rows: 特困 for `household.assist_class`.
@@ -350,6 +353,21 @@ impl Plan {
 
     pub fn field(&self, field: Field) -> Option<usize> {
         self.position(&Target::Field(field))
+    }
+
+    /// Whether it is a roster whose column of communities could stand for where people are registered (户籍).
+    pub fn may_give_registration(&self, caption: &str) -> bool {
+        const OTHERS: [&str; 7] =
+            ["常住", "流动", "外来", "非户籍", "户籍类", "是否本", "是否户籍"];
+        let has = |target: Target| {
+            self.position(&target).is_some() || self.constants.iter().any(|it| it.target == target)
+        };
+        let mut texts = self.columns.iter().map(|it| it.heading.as_str()).chain([caption]);
+        self.kind == ListKind::Roster
+            && has(Target::Field(Field::Community))
+            && !has(Target::Field(Field::RegisteredAddress))
+            && !has(Target::column("resident", "hukou_code12"))
+            && !texts.any(|text| OTHERS.iter().any(|it| text.contains(it)))
     }
 
     pub fn to_toml(&self) -> String {

@@ -352,6 +352,7 @@ impl Planner<'_> {
             covers: Vec::new(),
             months: Vec::new(),
             is_part_of_month: false,
+            is_registration_open: false,
             table: kind.list.kind.is_none().then(|| kind.name.clone()),
             title: self.title.clone(),
             department: department.unwrap_or(&kind.list.department).clone(),

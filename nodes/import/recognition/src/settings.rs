@@ -62,6 +62,12 @@ pub(crate) fn apply(
         Some(answer) => items(answer).filter(|it| *it != "rows").map(str::to_owned).collect(),
         None => earlier.map(|it| it.covers.clone()).unwrap_or_default(),
     };
+    let caption = format!("{} {}", table.title, table.file);
+    let is_settled = answers.get(table, "registration").is_some()
+        || (caption.contains("户籍") && plan.may_give_registration(&caption))
+        || earlier.is_some_and(|it| !it.is_registration_open && it.may_give_registration(""));
+    let is_still_open = earlier.is_some_and(|it| it.is_registration_open);
+    plan.is_registration_open = !is_settled && (is_still_open || plan.may_give_registration(""));
     let ends = match answers.get(table, "months") {
         Some(answer) => items(answer).map(formats::month_end_in).collect::<Option<Vec<_>>>(),
         None => Some(table.month_ends()),

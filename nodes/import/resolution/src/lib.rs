@@ -197,9 +197,15 @@ impl<'c> World<'c> {
                     entry.line,
                     "all rows: no home has a community until the divisions are imported",
                 );
-            } else if entry.line.list.implies_registration {
-                batch.warn(entry.line, "all rows: the community counts as the place of registration (户籍) where none is known; \
-                    --answer registration=unknown turns that off");
+            } else if entry.line.list.may_give_registration {
+                let note = if entry.line.list.plan.is_registration_open {
+                    "all rows: the place of registration (户籍) stays unknown, and policies cannot decide on it; \
+                    --answer registration=community takes the community for it, and =unknown does not"
+                } else {
+                    "all rows: the community counts as the place of registration (户籍) where none is known; \
+                    --answer registration=unknown turns that off"
+                };
+                batch.warn(entry.line, note);
             }
         }
         if !ended.is_empty() {
@@ -330,11 +336,14 @@ impl<'c> World<'c> {
         drop(self.homes);
         for person in self.people.all {
             let identity = person.described.identity;
-            if let Some(list) = person
-                .changed_by
-                .filter(|_| self.cluster.identity(&person.key).as_ref() != Some(&identity))
+            let Some(list) = person.changed_by.or(person.listed_by) else { continue };
+            let stored = self.cluster.identity(&person.key);
+            if person.changed_by.is_some()
+                && stored.as_ref().is_none_or(|it| !it.has_values_of(&identity))
             {
                 resolved[list].identities.push((person.key, identity));
+            } else if stored.is_some_and(|it| it != identity) {
+                resolved[list].confirmed.push((person.key, identity));
             }
         }
         for (key, (list, identity)) in self.contacts.identities {

@@ -43,7 +43,7 @@ pub(crate) struct List<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) zone: &'a Zone,
     pub(crate) contacts: BTreeSet<u8>,
-    pub(crate) implies_registration: bool,
+    pub(crate) may_give_registration: bool,
     /// By row: the first unread column that could change it, with the targets that it may be.
     pub(crate) doubts: BTreeMap<usize, (usize, &'static str)>,
     /// See [`crate::Resolved::new_words`].
@@ -100,7 +100,8 @@ impl<'a> List<'a> {
             plan,
             zone,
             contacts,
-            implies_registration: false,
+            may_give_registration: plan
+                .may_give_registration(&format!("{} {}", table.title, table.file)),
             doubts: BTreeMap::new(),
             new_words: RefCell::default(),
             asked: RefCell::default(),
@@ -108,11 +109,7 @@ impl<'a> List<'a> {
             sources,
             columns,
         };
-        Self {
-            implies_registration: implies_registration(&list),
-            doubts: crate::states::doubts(&list, today),
-            ..list
-        }
+        Self { doubts: crate::states::doubts(&list, today), ..list }
     }
 
     pub(crate) fn has(&self, field: Field) -> bool {
@@ -394,18 +391,4 @@ impl<'a> Line<'a> {
 /// The code that a word of a column stands for.
 pub(crate) fn code(table: &str, column: &str, word: &str) -> Option<&'static str> {
     dictionary::input_code_of(table, column, word).ok().flatten()
-}
-
-/// Whether a roster's column of communities stands for where people are registered (户籍).
-fn implies_registration(list: &List<'_>) -> bool {
-    let mut texts = [&list.table.title, &list.table.file].into_iter().chain(&list.table.headings);
-    list.plan.kind == ListKind::Roster
-        && list.has(Field::Community)
-        && !list.has(Field::RegisteredAddress)
-        && !list.has_column("hukou_code12")
-        && !texts.any(|text| {
-            ["常住", "流动", "外来", "非户籍", "户籍类", "是否本", "是否户籍"]
-                .iter()
-                .any(|it| text.contains(it))
-        })
 }

@@ -12,8 +12,6 @@ use schema::identity::{mask_document, mask_name};
 use schema::table::{Cell, ColumnType, Table};
 use schema::{civil, dictionary};
 
-/// From this level on there is the register `listed_amount`.
-const LISTED_AMOUNTS_LEVEL: u32 = 18;
 /// The place of registration of somebody from a district whose code is not known.
 const ELSEWHERE: &str = "000000000000";
 
@@ -142,8 +140,7 @@ pub(crate) fn write<'a>(
     } else if !line.list.contacts.is_empty() {
         batch.warn(line, "left out the contacts, since the row names no known person");
     }
-    if cluster.level() < LISTED_AMOUNTS_LEVEL || person.is_none() && line.kind() != ListKind::Table
-    {
+    if person.is_none() && line.kind() != ListKind::Table {
         records.retain(|it| it.table != "listed_amount");
     } else if line.kind() != ListKind::Table && records.iter().any(|it| it.table == "listed_amount")
     {
@@ -270,12 +267,17 @@ fn registration(
     let (stated, gazetteer) = (line.field(Field::RegisteredAddress), &world.regions.gazetteer);
     let address = if !stated.is_empty() {
         Address::parse(gazetteer, "", "", stated)
-    } else if line.list.implies_registration && world.people.all[person].registration.is_empty() {
+    } else if line.list.may_give_registration && !line.list.plan.is_registration_open {
         Address::parse(gazetteer, line.field(Field::Street), line.field(Field::Community), "")
     } else {
         None
     };
     let region = world.regions.smallest(address.as_ref()?);
+    let known = &world.people.all[person].registration;
+    if stated.is_empty() && !known.is_empty() {
+        // An assumption replaces nothing, but it confirms.
+        return region.filter(|it| it.code == *known).map(|it| Cell::text(&it.code));
+    }
     let area = address?.area;
     let names_other =
         !area.district.is_empty() || stated.contains(['省', '市']) && !area.street.is_empty();
@@ -362,7 +364,10 @@ fn add_person(
             batch.write_since(line, left, day)?;
         }
     }
-    if std::mem::take(&mut person.is_changed) || is_roster {
+    // A list confirms what it gave before, which then outlasts an undo of the earlier one.
+    let (cluster, key) = (world.cluster, person.key.clone());
+    let restates = |column| is_roster || cluster.is_from_plan(&key, column, &line.list.plan.name);
+    if std::mem::take(&mut person.is_changed) || restates("name_mask") {
         let identity = &person.described.identity;
         resident.set("name_mask", Cell::Text(mask_name(&identity.name)));
         resident.set("id_mask", Cell::Text(mask_document(&identity.document)));
@@ -373,9 +378,10 @@ fn add_person(
         );
     }
     if let Some(household) = person.household.map(|it| &mut world.people.households[it]) {
-        if std::mem::take(&mut person.is_regrouped) || is_roster {
+        let is_regrouped = std::mem::take(&mut person.is_regrouped);
+        if is_regrouped || restates("household_id") {
             resident.set("household_id", Cell::text(&household.key));
-            resident.overrides = line.kind() == ListKind::Assistance;
+            resident.overrides = is_regrouped && line.kind() == ListKind::Assistance;
             let dwelling = household.home.map_or("", |it| &world.homes.all[it].key);
             Record::among(records, "household").fill("dwelling_id", Cell::text(dwelling));
         }
@@ -383,21 +389,27 @@ fn add_person(
             household.is_assisted = is_assistance(class);
         }
     }
-    if entry.is_outdated && world.contacts.has_any(&person.key) {
+    add_contacts(world, entry, &key, records, batch);
+    Ok(())
+}
+
+fn add_contacts(
+    world: &mut World<'_>,
+    entry: &Entry<'_>,
+    resident: &str,
+    records: &mut Vec<Record>,
+    batch: &mut Batch<'_>,
+) {
+    let line = entry.line;
+    if entry.is_outdated && world.contacts.has_any(resident) {
         records.retain(|it| it.table != "relation");
     } else if !line.list.contacts.is_empty() {
         let stated = records.extract_if(.., |it| it.table == "relation").next();
         let mut stated = stated.unwrap_or_else(|| Record::new("relation", &[]));
-        stated.set("resident_key", Cell::text(&person.key));
-        records.extend(world.contacts.records(
-            world.cluster,
-            line,
-            &stated,
-            world.lists_done + line.list.position,
-            batch,
-        ));
+        stated.set("resident_key", Cell::text(resident));
+        let list = world.lists_done + line.list.position;
+        records.extend(world.contacts.records(world.cluster, line, &stated, list, batch));
     }
-    Ok(())
 }
 
 /// A person has one case. Funeral homes number theirs anew each year, which must not revive anybody.

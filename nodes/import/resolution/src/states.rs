@@ -118,6 +118,10 @@ pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
     };
     entry.effect = match (kind, state) {
         (_, None) if !word.is_empty() => return Err(unknown()),
+        (ListKind::Table, None) if line.list.has(Field::State) && !is_over => {
+            let heading = line.list.heading(Field::State);
+            return Err(format!("{heading} is empty, so nobody knows whether this was done"));
+        }
         (ListKind::Deaths | ListKind::Departures, None)
             if line.list.has(Field::State) && !is_dated() =>
         {

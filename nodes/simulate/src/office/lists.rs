@@ -112,7 +112,8 @@ impl Office<'_> {
         for sheet in sheets.values_mut() {
             sheet.push(row!["填表人：", "", "审核人："]);
         }
-        List { path: format!("{}{title}.xlsx", self.folder()), sheets }
+        let name = title.trim_start_matches("户籍");
+        List { path: format!("{}{name}.xlsx", self.folder()), sheets }
     }
 
     fn divisions(&self) -> List {
@@ -154,7 +155,7 @@ impl Office<'_> {
                 .map(|it| (address.street.as_str(), self.roster_row(&it)))
         });
         let headings = "镇街 村社 姓名 性别 出生日期 身份证号 联系电话 住址 居住情况 紧急联系人 与老人关系 紧急联系人电话";
-        self.workbook("老年人花名册", headings, rows)
+        self.workbook("户籍老年人花名册", headings, rows)
     }
 
     fn roster_row(&self, citizen: &Citizen) -> Row {

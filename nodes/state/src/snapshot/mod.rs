@@ -78,6 +78,7 @@ pub struct FrozenState {
     sources: registers::SourceStates,
     level: Level,
     parts: Parts<FrozenRows, Order>,
+    readings: Order,
     past: registers::Past,
     features: FrozenStore,
     kinds: Kinds,
@@ -105,6 +106,7 @@ struct Content {
     sources: registers::SourceStates,
     level: Level,
     parts: Parts<Rows, Dedup>,
+    readings: Dedup,
     features: Store,
     texts: PolicyTexts,
     claims: Claims,
@@ -187,6 +189,7 @@ impl State {
             city: self.city.clone(),
             sources: registers.sources.clone(),
             seals: self.seals.clone(),
+            readings: self.readings.freeze(),
         }
     }
 
@@ -232,6 +235,7 @@ impl State {
         registers.keeps_chronicles = level >= Level::CHRONICLES;
         registers.keeps_all = level >= Level::HISTORIES;
         registers.level = level.0;
+        registers.share_departments();
         let now = (parts.clock_us, level, &registers.rows);
         let subsidies = Subsidies::restore(texts, (claims, payouts, canteen), underway, now);
         Self {
@@ -266,6 +270,7 @@ impl State {
             city: content.city,
             seals: content.seals,
             dedup: parts.dedup,
+            readings: content.readings,
             checks: parts.checks,
             once: parts.once,
             events_total: parts.events_total,

@@ -164,6 +164,8 @@ const TABLE: &[Entry] = &[
     section!("case_subjects" V2 Tagged parts.alerts.subjects),
     section!("founding" V2 Tagged desk.founded_us),
     section!("unread_samples" V2 Tagged parts.conditions.states.faults.unread),
+    section!("payouts_waiting" V2 Tagged payouts.waiting),
+    section!("readings" V2 Positional readings),
 ];
 
 fn known_level(level: u32) -> Result<Level> {

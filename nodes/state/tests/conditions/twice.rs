@@ -140,3 +140,20 @@ fn what_a_detector_says_once_no_other_takes_back() {
     street.wait(1);
     assert_eq!(street.alerts("smoke").len(), 1);
 }
+
+#[test]
+fn a_reading_of_two_origins_counts_once_also_after_a_restart() {
+    let mut street = Street::new(&rules(), 1);
+    street.device("a", "", "w0");
+    let at_us = street.now_us;
+    let accepted = |street: &mut Street, gateway: &str, value: f64| {
+        gateway.clone_into(&mut street.gateway);
+        let events = vec![street.event("a", "steps", value, at_us)];
+        state::IngestCounts::of(&street.apply(&Command::IngestEvents { events })).unwrap().accepted
+    };
+    assert_eq!(accepted(&mut street, "gw0", 500.0), 1);
+    assert_eq!(accepted(&mut street, "gw0", 500.0), 1, "its sender says that it is another");
+    street.restart();
+    assert_eq!(accepted(&mut street, "gw1", 500.0), 0);
+    assert_eq!(accepted(&mut street, "gw1", 501.0), 1);
+}

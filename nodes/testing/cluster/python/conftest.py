@@ -32,8 +32,6 @@ PEOPLE, DAYS, SEED = 300, 1, 7
 READY_WITHIN_S = 120
 COMMAND_WITHIN_S = 180
 
-# A test reads its own writes.
-os.environ["HEARTH_READ"] = "linearizable"
 # Other tests' clusters would starve the warehouse.
 os.environ["HEARTH_KEEP_PRIORITY"] = "true"
 

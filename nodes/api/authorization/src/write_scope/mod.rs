@@ -2,7 +2,7 @@
 
 pub mod rows;
 
-use crate::caller::{check_does_casework, current, sees, unseen};
+use crate::caller::{current, sees, unseen};
 use crate::enforcement::mark_refused;
 use crate::status::{from_raft, from_refusal};
 use access::{AccessStep, Area, Caller};
@@ -32,9 +32,7 @@ pub(crate) async fn commit_reviewed(
     command: &Command,
 ) -> Result<(u64, Reply), Status> {
     check(&replica.machine().read(), &current(), command)?;
-    if is_casework(command) {
-        check_does_casework(&replica.machine().read(), &current())?;
-    }
+    crate::technician::check(&replica.machine().read(), &current(), command)?;
     if replica.warehouse().city().is_some() && loads_registers(command) {
         let message = "a city shows what its districts publish: load this into the district";
         return Err(Status::failed_precondition(message));
@@ -57,17 +55,11 @@ pub(crate) async fn commit_reviewed(
     }
 }
 
-fn is_casework(command: &Command) -> bool {
-    matches!(command, Command::StepDesk(step) if matches!(
-        **step,
-        DeskStep::Absence { .. } | DeskStep::AddRecord { .. } | DeskStep::AddVisit { .. }
-    )) || matches!(command, Command::StepCheckIn(step) if matches!(**step, CheckInStep::SetRescueNote { .. }))
-}
-
 fn loads_registers(command: &Command) -> bool {
     matches!(
         command,
         Command::UpsertRows { .. }
+            | Command::LoadRows { .. }
             | Command::DeclareFeed(_)
             | Command::TellRows { .. }
             | Command::StepImport(_)
@@ -91,7 +83,8 @@ enum Scope<'a> {
     Task(&'a str),
     Buildings(&'a [String]),
     Silence(&'a SilenceWanted),
-    TableRows(&'a str, &'a [Vec<u8>]),
+    /// With a bit for each column that is written.
+    TableRows(&'a str, u64, &'a [Vec<u8>]),
     FeedRows(&'a str, &'a [ToldRow]),
     /// The state machine checks who may grant what.
     Accounts(&'a AccessStep),
@@ -105,7 +98,8 @@ impl<'a> Scope<'a> {
         match command {
             Command::Once { command, .. } => Self::of(state, command),
             Command::StepAccess(step) => Self::Accounts(step),
-            Command::UpsertRows { table, rows } => Self::TableRows(table, rows),
+            Command::UpsertRows { table, rows } => Self::TableRows(table, u64::MAX, rows),
+            Command::LoadRows { table, columns, rows } => Self::TableRows(table, *columns, rows),
             Command::TellRows { feed, rows, .. } => Self::FeedRows(feed, rows),
             Command::StepCase(step) | Command::StepSeenCase(step, _) => {
                 Self::Cases([&step.alert_id, &step.into])
@@ -165,6 +159,7 @@ impl<'a> Scope<'a> {
             | Command::RecordNamedOutcome { .. }
             | Command::FeedRows(_)
             | Command::AgreeOn(_)
+            | Command::Found(_)
             | Command::SetFeedReading { .. }
             | Command::PushPolicy { .. }
             | Command::ApprovePolicy { .. }
@@ -255,7 +250,9 @@ impl<'a> Scope<'a> {
 fn check(state: &State, caller: &Caller, command: &Command) -> Result<(), Status> {
     let is_inside = match Scope::of(state, command) {
         Scope::Accounts(step) => return check_new_roles(state, caller, step),
-        Scope::TableRows(table, sent) => return rows::check_load(state, caller, table, sent),
+        Scope::TableRows(table, columns, sent) => {
+            return rows::check_load(state, caller, table, columns, sent);
+        }
         Scope::FeedRows(feed, sent) => return rows::check_feed_rows(state, caller, feed, sent),
         _ if caller.area == Area::Whole => true,
         Scope::District => false,
@@ -304,8 +301,13 @@ pub fn outside(caller: &Caller, what: &str) -> String {
 /// yet, because it would otherwise reach nobody.
 pub fn covers_device(state: &State, caller: &Caller, device: &str, is_alarm: bool) -> bool {
     let homes = state.homes();
-    let region = homes.dwelling_of_device(device).and_then(|dwelling| homes.region_of(dwelling));
-    caller.sees_region(region.unwrap_or_default()) || (region.is_none() && is_alarm)
+    let own = homes.dwelling_of_device(device).and_then(|dwelling| homes.region_of(dwelling));
+    let of_rows = state.entities().site_places(device).filter_map(|place| place.region);
+    let mut regions = own.into_iter().chain(of_rows).peekable();
+    if regions.peek().is_none() {
+        return is_alarm || caller.sees_region("");
+    }
+    regions.all(|region| caller.sees_region(region))
 }
 
 fn check_cases(state: &State, caller: &Caller, ids: [&str; 2]) -> Result<(), Status> {

@@ -6,6 +6,7 @@ use registers::feeds::bit;
 use registers::{FeedSpec, Rows, ToldRow};
 use schema::civil;
 use schema::dictionary::{Owner, belonging};
+use schema::site::{self, SiteTable};
 use schema::table::{Cell, Table, decode_row};
 use state::State;
 use tonic::Status;
@@ -64,8 +65,17 @@ pub fn check_feed_row(
     if caller.area != Area::Whole
         && let Some(parts) = spec.site_parts(state.rows().site(), sent)
     {
+        let parts = parts?;
+        if let Some(table) = state.rows().site().table(&spec.table).filter(|it| it.is_own()) {
+            let values = parts.iter().filter_map(|(_, it)| decode_row(&it.row.row).ok());
+            let values: Vec<_> = values.collect();
+            check_entity_key(state.rows(), caller, table, &values)?;
+            if table.region.is_some() {
+                return check_region_column(state.rows(), caller, table, &values, sent.gone);
+            }
+        }
         // All parts are about one subject, and the first may be what puts it into a region.
-        return parts?
+        return parts
             .first()
             .map_or(Ok(()), |(spec, sent)| check_feed_row(state, caller, spec, sent));
     }
@@ -73,11 +83,12 @@ pub fn check_feed_row(
     check_row(state.rows(), caller, &spec.table, &sent.row.row, columns)
 }
 
-/// Whole rows, which replace what any department has written.
+/// A bulk load, which replaces what any department has written in its columns.
 pub(super) fn check_load(
     state: &State,
     caller: &Caller,
     table: &str,
+    columns: u64,
     sent: &[Vec<u8>],
 ) -> Result<(), Status> {
     if !caller.may_send_any_feed() {
@@ -86,7 +97,7 @@ pub(super) fn check_load(
     }
     check_table(caller, table)?;
     let mut rows = sent.iter();
-    rows.try_for_each(|row| check_row(state.rows(), caller, table, row, |_| u64::MAX))
+    rows.try_for_each(|row| check_row(state.rows(), caller, table, row, |_| columns))
         .map_err(Status::permission_denied)
 }
 
@@ -119,11 +130,73 @@ pub fn check_row(
             return Err(outside(caller, "the wearer"));
         }
     }
-    if before.iter().chain([&after]).all(|row| is_inside(rows, caller, table, row)) {
+    let key = after.first().and_then(Cell::as_text).unwrap_or_default();
+    // See `check_entity_key`.
+    let is_taken =
+        table.name == "device" && before.is_none() && tables_with(rows, key).next().is_some();
+    if !is_taken && before.iter().chain([&after]).all(|row| is_inside(rows, caller, table, row)) {
         return Ok(());
     }
-    let key = after.first().and_then(Cell::as_text).unwrap_or_default();
     Err(outside(caller, &format!("this row of {} {key:.64}", table.name)))
+}
+
+/// The entity that these value rows of a declared table are about.
+fn entity_key(table: &SiteTable, values: &[Vec<Cell>]) -> Option<String> {
+    site::entity_key(&table.name, |at| values.first()?.get(at)?.as_text())
+}
+
+/// A row of a table that is limited by region must lie in the caller's regions before and after the change.
+fn check_region_column(
+    rows: &Rows,
+    caller: &Caller,
+    table: &SiteTable,
+    values: &[Vec<Cell>],
+    is_withdrawn: bool,
+) -> Result<(), String> {
+    let key = entity_key(table, values).unwrap_or_default();
+    let field = format!("{}.{}", table.name, table.region.as_deref().unwrap_or_default());
+    let stored = site::entity_value(rows, &field, &key)
+        .and_then(|row| std::str::from_utf8(row.text_at(site::TEXT)?).ok());
+    let sent = values
+        .iter()
+        .find(|row| row.get(site::FIELD).and_then(Cell::as_text) == Some(field.as_str()));
+    let after = match sent.filter(|_| !is_withdrawn) {
+        Some(row) => row.get(site::TEXT).and_then(Cell::as_text),
+        None => stored,
+    };
+    let is_inside = |region: Option<&str>| region.is_some_and(|it| caller.sees_region(it));
+    let is_new = stored.is_none() && !site::has_entity(rows, &table.name, &key);
+    if is_inside(after) && (is_new || is_inside(stored)) {
+        return Ok(());
+    }
+    Err(outside(caller, &format!("this row of {} {key:.64}", table.name)))
+}
+
+/// Devices and the rows of declared tables get their events by one key, so a new one with the key of another would
+/// share its readings. Only an account of the whole district may arrange that.
+fn check_entity_key(
+    rows: &Rows,
+    caller: &Caller,
+    table: &SiteTable,
+    values: &[Vec<Cell>],
+) -> Result<(), String> {
+    let key = entity_key(table, values).filter(|_| table.why_no_entities().is_none());
+    let Some(key) = key.filter(|key| !site::has_entity(rows, &table.name, key)) else {
+        return Ok(());
+    };
+    // Keys that begin with one subject lie in one place.
+    let is_elsewhere =
+        |other: &SiteTable| other.about != table.about || other.about == site::NOTHING;
+    if rows.has("device", key.as_bytes()) || tables_with(rows, &key).any(is_elsewhere) {
+        return Err(outside(caller, &format!("this row of {} {key:.64}", table.name)));
+    }
+    Ok(())
+}
+
+/// The declared tables in which this key is an entity.
+fn tables_with<'a>(rows: &'a Rows, key: &'a str) -> impl Iterator<Item = &'a SiteTable> {
+    let tables = rows.site().tables.iter().filter(|it| it.why_no_entities().is_none());
+    tables.filter(move |it| site::has_entity(rows, &it.name, key))
 }
 
 /// Whether the caller may learn that a stored row exists.

@@ -2,9 +2,12 @@
 
 use super::base::{Base, sees};
 use super::draft::Draft;
-use proto::hearth::{Consequence, ConsequenceTotal};
-use registers::{Follower, Rows};
-use schema::table::Table;
+use super::receipt::source_name;
+use proto::hearth::{Consequence, ConsequenceTotal, ImportReceipt};
+use recognition::SourceTable;
+use registers::{Follower, Registers, Rows};
+use resolution::{Resolved, TableRows};
+use schema::table::{Cell, Table, decode_row};
 use schema::{civil, dictionary};
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
@@ -62,8 +65,9 @@ fn life_changes([before, after]: [&Rows; 2], resident: &str, today: i32) -> Vec<
         || !monitored_by(before, resident, today).is_subset(&monitored_by(after, resident, today));
     let changes = [
         ("dies", dies && after.has("resident", resident.as_bytes())),
+        ("removed", is_known && !after.has("resident", resident.as_bytes())),
         ("leaves", is_known && was_here && !is_here && !dies),
-        ("returns", is_known && !was_here && is_here),
+        ("returns", is_known && !was_here && is_here && after.has("resident", resident.as_bytes())),
         ("loses_monitoring", is_known && loses()),
     ];
     changes.into_iter().filter(|it| it.1).map(|it| it.0).collect()
@@ -88,11 +92,83 @@ fn money_changes(base: &Base, rows: [&Rows; 2], people: &BTreeSet<String>) -> Ve
     changes.collect()
 }
 
+/// Remembers which line of a list names each resident.
+pub(super) fn note_lines(base: &Base, draft: &mut Draft, list: &SourceTable, resolved: &Resolved) {
+    let source = source_name(&list.name());
+    for TableRows { table, rows } in resolved.tables.iter().filter(|_| base.is_check) {
+        let is_household = table.name == "household";
+        let Some(at) = table.position("resident_key").or(is_household.then_some(0)) else {
+            continue;
+        };
+        for row in rows {
+            let cells = decode_row(&row.cells).unwrap_or_default();
+            let key = cells.get(at).and_then(Cell::as_text);
+            let Some((key, named)) = key.zip(list.rows.get(row.source)) else { continue };
+            let homes = base.registers.rows.homes();
+            for key in if is_household { homes.residents_of_household(key) } else { vec![key] } {
+                draft.lines.entry(key.to_owned()).or_insert_with(|| (source.clone(), named.line));
+            }
+        }
+    }
+}
+
+/// Adds what tells people with one masked name apart.
+fn describe(rows: [&Rows; 2], change: Consequence) -> Consequence {
+    let text = |column| rows.iter().rev().find_map(|it| it.text("resident", &change.key, column));
+    let community = rows.iter().find_map(|it| {
+        let code = it.homes().region_of(it.homes().dwelling_of_resident(&change.key)?)?;
+        Some(it.text("region", code, "name").unwrap_or(code))
+    });
+    let [name_mask, birth_ym, community] = [text("name_mask"), text("birth_ym"), community]
+        .map(|it| it.unwrap_or_default().to_owned());
+    Consequence { name_mask, birth_ym, community, ..change }
+}
+
+/// For a caller who may not see money. An exact count would tell the sender of one row who has a benefit.
+fn rounded_totals(money: &[Consequence]) -> Vec<ConsequenceTotal> {
+    let mut people = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for change in money {
+        people.entry(&change.kind).or_default().insert(&change.key);
+    }
+    let totals = people.into_iter().map(|(kind, keys)| ConsequenceTotal {
+        kind: kind.to_owned(),
+        people: keys.len() as u64 / 10 * 10,
+        fen: 0,
+        is_rounded: true,
+    });
+    totals.filter(|it| it.people > 0).collect()
+}
+
 /// Adds them to the receipt of a check.
 pub(super) fn add(base: &Base, draft: &mut Draft) -> Result<(), Status> {
     draft.preview()?;
-    let mut people = draft.affected.0.take().unwrap_or_default();
-    let registers = [&base.registers, draft.preview()?];
+    let people = draft.affected.0.take().unwrap_or_default();
+    let (mut found, hides_money) = between(base, draft.preview()?, people, Vec::new());
+    for it in &mut found.consequences {
+        (it.source, it.line) = draft.lines.get(&it.key).cloned().unwrap_or_default();
+    }
+    let receipt = &mut draft.result.receipt;
+    receipt.known_people = found.known_people;
+    (receipt.consequences, receipt.consequence_totals) =
+        (found.consequences, found.consequence_totals);
+    if hides_money {
+        draft.note(
+            "warning",
+            "whose money changes is not shown: that needs the data class sensitive",
+        );
+    }
+    Ok(())
+}
+
+/// A receipt with the consequences of a change for these people, and with the `others` that the rows do not show.
+/// Also returns whether the caller is not told of money that may change.
+pub(super) fn between(
+    base: &Base,
+    after: &Registers,
+    mut people: BTreeSet<String>,
+    others: Vec<Consequence>,
+) -> (ImportReceipt, bool) {
+    let registers = [&base.registers, after];
     let rows = registers.map(|it| &it.rows);
     let housemates = people.iter().flat_map(|resident| {
         let households = rows.map(|it| Some((it, it.text("resident", resident, "household_id")?)));
@@ -109,30 +185,32 @@ pub(super) fn add(base: &Base, draft: &mut Draft) -> Result<(), Status> {
             ..Consequence::default()
         })
     });
-    // Even a count would tell the sender of one row who has a benefit.
     let sees_money = dictionary::class("payout", "fen") <= base.caller.class;
-    let money = if sees_money { money_changes(base, rows, &people) } else { Vec::new() };
+    let money = money_changes(base, rows, &people);
+    let (rounded, money) =
+        if sees_money { (Vec::new(), money) } else { (rounded_totals(&money), Vec::new()) };
+    let known_people = people.iter().filter(|it| rows[0].has("resident", it.as_bytes())).count();
     let (mut named, mut totals) = (Vec::new(), BTreeMap::<String, (u64, i64)>::new());
-    for change in lives.chain(money) {
+    for change in lives.chain(money).chain(others) {
         let (count, fen) = totals.entry(change.kind.clone()).or_default();
         *count += 1;
         *fen += change.after_fen.zip(change.before_fen).map_or(0, |(after, before)| after - before);
         if *count <= NAMED_MAX {
-            let name =
-                rows.iter().rev().find_map(|it| it.text("resident", &change.key, "name_mask"));
-            named.push(Consequence { name_mask: name.unwrap_or_default().to_owned(), ..change });
+            named.push(describe(rows, change));
         }
     }
     named.sort_by(|one, other| one.kind.cmp(&other.kind));
-    let totals =
-        totals.into_iter().map(|(kind, (people, fen))| ConsequenceTotal { kind, people, fen });
-    let receipt = &mut draft.result.receipt;
-    (receipt.consequences, receipt.consequence_totals) = (named, totals.collect());
-    if !sees_money && !people.is_empty() && base.outlook.has_policies() {
-        draft.note(
-            "warning",
-            "whose money changes is not shown: that needs the data class sensitive",
-        );
-    }
-    Ok(())
+    let totals = totals.into_iter().map(|(kind, (people, fen))| ConsequenceTotal {
+        kind,
+        people,
+        fen,
+        is_rounded: false,
+    });
+    let receipt = ImportReceipt {
+        consequences: named,
+        consequence_totals: totals.chain(rounded).collect(),
+        known_people: known_people as u64,
+        ..ImportReceipt::default()
+    };
+    (receipt, !sees_money && !people.is_empty() && base.outlook.has_policies())
 }

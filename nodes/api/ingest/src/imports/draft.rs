@@ -26,6 +26,8 @@ pub(super) struct Draft {
     registers: Registers,
     previewed: usize,
     pub(super) affected: Affected,
+    /// In a check, by resident: the sheet and line that first name them.
+    pub(super) lines: std::collections::BTreeMap<String, (String, u64)>,
     today: i32,
 }
 
@@ -83,6 +85,7 @@ impl Draft {
             result,
             registers: registers.clone(),
             previewed: 0,
+            lines: std::collections::BTreeMap::new(),
             affected: Affected(base.is_check.then(Default::default)),
             today: base.today(),
         };
@@ -104,7 +107,7 @@ impl Draft {
     pub(super) fn preview(&mut self) -> Result<&Registers, Status> {
         let id = self.registers.imports.last_id();
         while let Some(operation) = self.operations.get(self.previewed) {
-            if !matches!(operation, Operation::Identities(_)) {
+            if !matches!(operation, Operation::Identities(_) | Operation::ListedIdentities { .. }) {
                 let step = Step::Write { id, operation: operation.clone() };
                 self.apply(&step)?;
             }

@@ -170,6 +170,9 @@ pub(super) fn plan_message(plan: &Plan) -> ImportPlan {
         heading: heading.to_owned(),
         target: target.to_string(),
         value: value.to_owned(),
+        words: (plan.columns.iter().filter(|it| it.heading == heading).flat_map(|it| &it.words))
+            .map(|(word, meaning)| format!("{word}={meaning}"))
+            .collect(),
     });
     ImportPlan {
         name: plan.name.clone(),

@@ -12,6 +12,7 @@ use authorization::write_scope::rows::check_row;
 use proto::hearth::{ImportOptions, ImportQuestion};
 use recognition::{ListKind, Plan, RejectedRow, SourceTable};
 use registers::feeds::bit;
+use registers::identities::SealedIdentity;
 use registers::imports::{Kind, List, Operation, PLACES};
 use registers::{FeedRow, FeedSpec, Rows, ToldRow};
 use resolution::{Resolved, Row, TableRows};
@@ -67,6 +68,7 @@ pub(super) fn draft(
         builder.add_identities(&mut resolved)?;
         let (mut is_inside, contacts) = (true, withdrawn_contacts(&resolved));
         for (list, resolved) in lists.iter_mut().zip(&mut resolved) {
+            consequences::note_lines(base, &mut builder.draft, list.table, resolved);
             let strays = builder.add_rows(list, resolved)?;
             is_inside &= strays.is_empty();
             reject(list.table, &strays, &outside(&base.caller, "this row"));
@@ -77,7 +79,7 @@ pub(super) fn draft(
             let shown = if options.remarks == 0 { REMARKS_SHOWN } else { options.remarks as usize };
             builder.report(&lists, &resolved, shown)?;
             builder.end_absent(&lists, &resolved, options.confirm)?;
-            if kind == Kind::Files && base.registers.level >= state::Level::DEVICES.0 {
+            if kind == Kind::Files {
                 builder.record_coverage(&lists, &resolved)?;
             }
             if base.is_check {
@@ -116,16 +118,19 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn add_identities(&mut self, resolved: &mut [Resolved]) -> Result<(), Status> {
-        let mut sealed = BTreeMap::new();
-        for (key, identity) in resolved.iter_mut().flat_map(|it| std::mem::take(&mut it.identities))
-        {
-            if !self.base.is_hidden(&key) && !self.base.registers.forgotten.has(&key) {
-                let entry = self.base.vault.seal(&key, &identity).map_err(invalid)?;
-                sealed.insert(key, entry);
+        let (base, mut sealed) = (self.base, BTreeMap::new());
+        for list in resolved {
+            let changed = std::mem::take(&mut list.identities).into_iter().map(|it| (it, false));
+            let confirmed = std::mem::take(&mut list.confirmed).into_iter().map(|it| (it, true));
+            for ((key, identity), is_confirmed) in changed.chain(confirmed) {
+                if !base.is_hidden(&key) && !base.registers.forgotten.has(&key) {
+                    let stored = base.registers.identities.get(&key).filter(|_| is_confirmed);
+                    let entry = base.vault.seal(&key, &identity).map_err(invalid)?;
+                    sealed.insert(key, (stored.map(SealedIdentity::digest), entry));
+                }
             }
         }
-        let batches = batches(sealed.into_values().collect(), |it| it.ciphertext().len());
-        self.draft.operations.extend(batches.into_iter().map(Operation::Identities));
+        self.draft.operations.extend(base.identity_writes(sealed.into_values().collect()));
         Ok(())
     }
 
@@ -315,6 +320,7 @@ impl Builder<'_> {
                     choices: meanings.iter().copied().map(str::to_owned).collect(),
                 });
             let known = &mut self.draft.result.receipt.new_words;
+            let words = words.chain(registration_question(table, plan));
             known.extend(words.take(NEW_WORDS_MAX.saturating_sub(known.len())));
             let warnings = resolved
                 .warnings
@@ -406,6 +412,17 @@ impl Builder<'_> {
         }
         Ok(())
     }
+}
+
+/// The import does not wait for this answer. Without it, the place of registration stays unknown.
+fn registration_question(table: &SourceTable, plan: &Plan) -> Option<ImportQuestion> {
+    let is_asked = plan.is_registration_open
+        && plan.may_give_registration(&format!("{} {}", table.title, table.file));
+    is_asked.then(|| ImportQuestion {
+        subject: format!("{}:registration", table.name()),
+        text: "is a person's community also their place of registration (户籍)?".to_owned(),
+        choices: vec!["community".to_owned(), "unknown".to_owned()],
+    })
 }
 
 fn bilingual(reason: &str) -> String {

@@ -101,10 +101,12 @@ impl Settings {
         }
         for (old, new) in [(&mut self.properties, new.properties), (&mut self.options, new.options)]
         {
+            let new: Vec<String> = new.iter().map(|it| with_plain_equals_sign(it)).collect();
             let name = |it: &String| it.split('=').next().map(|it| it.trim().to_owned());
             old.retain(|it| new.iter().all(|new| name(new) != name(it)));
             old.extend(new);
         }
+        self.options.retain(|it| it.split_once('=').is_none_or(|it| !it.1.trim().is_empty()));
         if !new.topics.is_empty() {
             self.former_topics.splice(..0, std::mem::replace(&mut self.topics, new.topics));
             self.former_topics.retain(|it| !self.topics.contains(it));
@@ -255,5 +257,13 @@ impl Settings {
         table.try_into().map_err(|error: toml::de::Error| {
             format!("option: {}", error.to_string().trim().replace('\n', " "))
         })
+    }
+}
+
+/// A Chinese keyboard types ＝ between a name and its value.
+fn with_plain_equals_sign(setting: &str) -> String {
+    match setting.split_once(['=', '＝']) {
+        Some((name, value)) => format!("{name}={value}"),
+        None => setting.to_owned(),
     }
 }

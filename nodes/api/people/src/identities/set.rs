@@ -12,7 +12,7 @@ use replica::identities::{Vault, unlock_or_create};
 use replica::reading::reach_level;
 use schema::calendar::Day;
 use schema::identity;
-use schema::identity::{Document, Identity, NumberError};
+use schema::identity::{Document, Identity, IdentityField, NumberError};
 use state::{Command, State};
 use tonic::Status;
 
@@ -35,6 +35,7 @@ fn corrected(
     request: &SetIdentityRequest,
     is_person: bool,
 ) -> Result<Identity, Status> {
+    let before = known.clone();
     if let Some(text) = &request.name {
         known.name = identity::name(text);
     }
@@ -60,7 +61,7 @@ fn corrected(
     if !request.phones.is_empty() {
         let phones = request.phones.iter().map(|it| parse(it, "telephone number", identity::phone));
         let phones = phones.filter(|it| !it.as_ref().is_ok_and(String::is_empty));
-        known.correct_phones(phones.collect::<Result<_, _>>()?);
+        known.phones = phones.collect::<Result<_, _>>()?;
     }
     if let Some(text) = &request.bank_account {
         known.set_bank_account(parse(text, "bank account", identity::bank_account)?);
@@ -71,6 +72,16 @@ fn corrected(
     if let Some(text) = &request.email {
         known.email = parse(text, "e-mail address", identity::email)?;
     }
+    let stated = [
+        (IdentityField::Name, request.name.is_some()),
+        (IdentityField::Document, request.document.is_some()),
+        (IdentityField::Birth, request.birth.is_some() || known.birth != before.birth),
+        (IdentityField::Phones, !request.phones.is_empty()),
+        (IdentityField::Account, request.bank_account.is_some()),
+        (IdentityField::Bank, request.bank.is_some()),
+    ];
+    let stated: Vec<_> = stated.into_iter().filter(|it| it.1).map(|it| it.0).collect();
+    known.note_corrected(before, &stated);
     Ok(known)
 }
 
@@ -140,7 +151,7 @@ fn step(state: &State, vault: &Vault, request: &SetIdentityRequest) -> Result<Va
         request.document.as_ref().map(|_| ("id_mask", identity::mask_document(&wanted.document))),
         request.phones.first().map(|_| ("phone_mask", identity::mask_phone(phone))),
     ];
-    let entry = (wanted != Identity::default()).then(|| vault.seal(key, &wanted));
+    let entry = (!wanted.has_values_of(&Identity::default())).then(|| vault.seal(key, &wanted));
     Ok(VaultStep::Set {
         key: key.to_owned(),
         before: all.get(key).cloned(),
@@ -159,6 +170,9 @@ pub(crate) async fn set(
 ) -> Result<SetIdentityResponse, Status> {
     let (replica, key) = (&api.replica, &request.key);
     registers::check_key(key).map_err(from_refusal)?;
+    if !replica.machine().read().rows().has("resident", key.as_bytes()) {
+        identity::check_pseudonym("resident_key", key).map_err(Status::invalid_argument)?;
+    }
     if *request == (SetIdentityRequest { key: key.clone(), ..SetIdentityRequest::default() }) {
         return Err(Status::invalid_argument("give at least one field to set"));
     }

@@ -5,18 +5,22 @@ use super::layout::{Flaws, Row, Table};
 use super::markup::Markup;
 use super::source::Source;
 use super::workbook::{BYTES_MAX, COLUMNS_MAX};
-use crate::encoding::{Decoded, Judged};
+use crate::encoding::{Decoded, Encoding, whole};
 use quick_xml::escape::unescape;
 use std::io::Read as _;
 
 /// None if the page has no cells, like one that keeps its sheets in other files.
 pub(super) fn open(source: &Source) -> Result<Option<Table>, SheetError> {
-    let encoding = Judged::of(source.start()?, None).encoding;
+    let encoding = Encoding::detect(source.start()?, None);
     let (mut input, mut bytes) =
         (Decoded::new(source.start()?, encoding).take(BYTES_MAX), Vec::new());
     input.read_to_end(&mut bytes).map_err(|error| source.unreadable(error))?;
     let mut grid = Grid { bytes_left: BYTES_MAX as usize, ..Grid::default() };
-    if input.limit() == 0 || grid.read(&String::from_utf8_lossy(&bytes)).is_none() {
+    let damaged = |line| SheetError::Damaged {
+        file: source.name.clone(),
+        reason: format!("line {line} is not {}", encoding.name()),
+    };
+    if input.limit() == 0 || grid.read(&whole(bytes).map_err(damaged)?).is_none() {
         let reason =
             format!("has more than {} MiB or {COLUMNS_MAX} columns: split it", BYTES_MAX >> 20);
         return Err(SheetError::TooLarge { file: source.name.clone(), reason });

@@ -5,7 +5,7 @@ use super::markup::Markup;
 use super::source::Source;
 use super::{Opening, SheetError};
 use crate::csv_rows::{CsvRows, Line};
-use crate::encoding::{Decoded, Encoding, Judged};
+use crate::encoding::{Decoded, Encoding};
 use crate::text_lines::TextLines;
 use std::collections::VecDeque;
 use std::io::BufRead;
@@ -21,26 +21,24 @@ pub(super) fn open(
     mut input: Box<dyn BufRead + Send>,
     opening: &Opening<'_>,
 ) -> Result<Table, SheetError> {
-    let judged = if source.is_pipe() {
-        // Its bytes come once. The first ones have to do, up to their last line end.
+    let encoding = if source.is_pipe() {
         let first = input.fill_buf().map_err(|error| source.unreadable(error))?;
-        let end = first.iter().rposition(|byte| *byte == b'\n').map_or(first.len(), |at| at + 1);
-        Judged::of(&first[..end], opening.encoding)
+        Encoding::detect_at_start(first, opening.encoding)
     } else {
-        Judged::of(source.start()?, opening.encoding)
+        Encoding::detect(source.start()?, opening.encoding)
     };
     let mut notes = Vec::new();
-    if judged.guessed_at.is_some() {
+    if opening.encoding.is_none() && encoding.name() == encoding_rs::GB18030.name() {
         notes.push(
             "it is read as GB18030, as a Chinese Excel writes: check a name in it".to_owned(),
         );
     }
-    if let Some(said) = opening.encoding.filter(|said| *said != judged.encoding) {
+    if let Some(said) = opening.encoding.filter(|said| *said != encoding) {
         // A file of plain ASCII is the same in both.
-        let (is, said) = (judged.encoding.name(), said.name());
+        let (is, said) = (encoding.name(), said.name());
         notes.push(format!("it is read as {is}, which it is written in, not as {said}"));
     }
-    let mut lines = TextLines::new(Box::new(Decoded::new(input, judged.encoding)), judged.encoding);
+    let mut lines = TextLines::new(Box::new(Decoded::new(input, encoding)), encoding);
     let (mut ahead, mut bytes) = (VecDeque::new(), 0);
     while ahead.len() < LINES_AHEAD && bytes < BYTES_AHEAD {
         let Some(line) = lines.next() else { break };

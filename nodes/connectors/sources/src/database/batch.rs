@@ -1,23 +1,30 @@
 //! Decides which rows of a result are new.
 //!
 //! A row may get the stored watermark's value after it was stored. So the rows with that value are read again at
-//! every pull, and passed on if their digest has changed. The same goes for rows without a value.
+//! every pull, and passed on if their digest has changed. A slow transaction may even commit a lower value, so the
+//! overlap is read again too: the last rows below the watermark, and those without one.
 
 use crate::Error;
 use registers::SourcePosition;
 use sha2::{Digest as _, Sha256};
 
 const BYTES_MAX: usize = 512 << 20;
+/// Rows below the watermark that are read again, with all that have the lowest one's value.
+const OVERLAP_ROWS: usize = 10_000;
 const WATERMARK_BYTES_MAX: usize = 128;
 
 type Row = Vec<Option<String>>;
 
-/// Takes rows in the order of their watermarks, NULL first.
+/// Takes rows in the order of their watermarks.
 #[derive(Default)]
 pub(super) struct Batch {
     pub(super) position: SourcePosition,
     pub(super) watermark_column: Option<usize>,
     pub(super) is_full: bool,
+    /// The digest of each row that was read, new or not.
+    pub(super) digests: Vec<u64>,
+    /// It reads the overlap, as one group of rows without a watermark.
+    is_overlap: bool,
     rows_max: usize,
     bytes: usize,
     rows: Vec<Row>,
@@ -34,6 +41,25 @@ pub(super) struct Batch {
 impl Batch {
     pub(super) fn new(position: SourcePosition, rows_max: usize) -> Self {
         Self { position, rows_max, ..Self::default() }
+    }
+
+    pub(super) fn overlap(position: SourcePosition) -> Self {
+        Self { position, is_overlap: true, ..Self::default() }
+    }
+
+    /// The end of the statement that selects its rows from `table`. `watermark` is the stored one as a literal.
+    pub(super) fn filter(&self, table: &str, column: &str, watermark: Option<String>) -> String {
+        let test = match (self.is_overlap, watermark) {
+            (false, None) => format!("{column} IS NOT NULL"),
+            (false, Some(watermark)) => format!("{column} >= {watermark}"),
+            (true, None) => format!("{column} IS NULL"),
+            (true, Some(watermark)) => format!(
+                "{column} IS NULL OR {column} < {watermark} AND {column} >= (SELECT min(recent.mark) FROM \
+                 (SELECT {column} AS mark FROM {table} WHERE {column} < {watermark} \
+                 ORDER BY 1 DESC LIMIT {OVERLAP_ROWS}) AS recent)"
+            ),
+        };
+        format!("WHERE {test} ORDER BY {column}")
     }
 
     pub(super) fn find_watermark(
@@ -56,7 +82,7 @@ impl Batch {
     }
 
     pub(super) fn watermark_of(&self, row: &Row) -> Option<String> {
-        self.watermark_column.and_then(|at| row.get(at)?.clone())
+        self.watermark_column.filter(|_| !self.is_overlap).and_then(|at| row.get(at)?.clone())
     }
 
     /// After the last row: whether nothing is left from the stored watermark on, or its serial number is reused.
@@ -93,7 +119,9 @@ impl Batch {
             .into());
         }
         // A sum does not depend on the order of the rows.
-        self.group_digest = self.group_digest.wrapping_add(digest(&row));
+        let digest = digest(&row);
+        self.group_digest = self.group_digest.wrapping_add(digest);
+        self.digests.push(digest);
         self.group.push(row);
         Ok(())
     }
@@ -103,6 +131,9 @@ impl Batch {
         let (group, digest) =
             (std::mem::take(&mut self.group), std::mem::take(&mut self.group_digest));
         let known = if self.group_watermark.is_none() {
+            if self.watermark_column.is_some() && !self.is_overlap {
+                return;
+            }
             &mut self.position.unmarked
         } else {
             self.has_advanced |= self.position.watermark != self.group_watermark;
@@ -160,13 +191,13 @@ mod tests {
     }
 
     #[test]
-    fn ties_and_rows_without_a_watermark_are_not_lost() {
-        let position = &mut SourcePosition::default();
-        assert_eq!(pull(position, "n a1 b1 c1 d2").unwrap(), "nabc");
-        assert_eq!(pull(position, "n c1 a1 b1 d2").unwrap(), "d");
-        assert_eq!(pull(position, "n d2").unwrap(), "");
-        assert_eq!(pull(position, "n d2 e2").unwrap(), "de");
-        assert_eq!(pull(position, "m n").unwrap(), "mn");
+    fn ties_are_not_lost() {
+        let position = &mut SourcePosition { unmarked: 7, ..SourcePosition::default() };
+        assert_eq!(pull(position, "a1 b1 c1 d2").unwrap(), "abc");
+        assert_eq!(pull(position, "c1 a1 b1 d2").unwrap(), "d");
+        assert_eq!(pull(position, "d2").unwrap(), "");
+        assert_eq!(pull(position, "d2 e2").unwrap(), "de");
+        assert_eq!(position.unmarked, 7, "it is the digest of the overlap");
         assert_eq!(position.watermark.as_deref(), Some("2"));
         assert!(pull(position, "f'").is_err());
     }

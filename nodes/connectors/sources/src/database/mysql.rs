@@ -1,6 +1,6 @@
 //! Reads a batch from MySQL or MariaDB.
 
-use super::{Batch, from_watermark, server_error, subquery};
+use super::{Batch, server_error, subquery};
 use crate::{DatabaseSource, Error};
 use mysql_async::consts::ColumnType;
 use mysql_async::prelude::Queryable as _;
@@ -75,7 +75,7 @@ pub(super) async fn read(
                 format!("'{value}'")
             }
         });
-        sql = format!("{sql} {}", from_watermark(&quoted(at), literal));
+        sql = format!("{sql} {}", batch.filter(&table, &quoted(at), literal));
     }
     let mut rows = connection.query_iter(sql).await?;
     while !batch.is_full

@@ -1,6 +1,6 @@
 //! Reads a batch from PostgreSQL.
 
-use super::{Batch, from_watermark, server_error, subquery};
+use super::{Batch, server_error, subquery};
 use crate::{DatabaseSource, Error};
 use futures::TryStreamExt as _;
 use std::error::Error as _;
@@ -55,7 +55,7 @@ pub(super) async fn read(source: &DatabaseSource, batch: &mut Batch) -> Result<V
     let mut sql = format!("SELECT {} FROM {table}", cells.join(", "));
     if let Some(at) = batch.find_watermark(&columns, source.watermark.as_ref())? {
         let literal = batch.position.watermark.as_ref().map(|value| format!("'{value}'"));
-        sql = format!("{sql} {} NULLS FIRST", from_watermark(&quoted(&columns[at]), literal));
+        sql = format!("{sql} {} NULLS FIRST", batch.filter(&table, &quoted(&columns[at]), literal));
     }
     let mut rows = Box::pin(client.query_raw(sql.as_str(), Vec::<String>::new()).await?);
     while !batch.is_full

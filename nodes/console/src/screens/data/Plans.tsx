@@ -27,6 +27,11 @@ const REGISTRATIONS: [string, string][] = [
   ["unknown", t("保持不详", "stays unknown")],
 ];
 
+const registrationLabel = labels({
+  community: t("是，以所在村社为户籍地", "Yes, take the community"),
+  unknown: t("不一定，保持不详", "Not always: leave it unknown"),
+});
+
 const isUnknownRegistration = ({ target, value }: Api["ImportColumn"]): boolean =>
   target === "resident.hukou_code12" && value === "unknown";
 
@@ -38,7 +43,7 @@ export function Questions({ state }: { state: Job }): ReactNode {
   const topicOf = (subject: string): string => subject.slice(subject.lastIndexOf(":") + 1);
   const isWord = (text: string): boolean => text.startsWith("what does");
   const titleOf = useTitles(
-    questions.flatMap(({ subject, text, choices }) => (isWord(text) ? [] : topicOf(subject) === "kind" ? choices : topicOf(subject))),
+    questions.flatMap(({ subject, text, choices }) => (isWord(text) || topicOf(subject) === "registration" ? [] : topicOf(subject) === "kind" ? choices : topicOf(subject))),
   );
   function field({ subject, text, choices }: Api["ImportQuestion"]): ReactNode {
     const [topic, sheet] = [topicOf(subject), subject.slice(0, isWord(text) ? subject.indexOf(":") : subject.lastIndexOf(":"))];
@@ -47,7 +52,7 @@ export function Questions({ state }: { state: Job }): ReactNode {
       : text.endsWith("do its rows have?")
         ? t(`名单上的人属于哪种“${titleOf(topic)}”？`, `Which “${titleOf(topic)}” do its rows have?`)
         : say(text);
-    const label = topic === "kind" ? titleOf : topic === "datum" ? datumLabel : (choice: string) => choice;
+    const label = topic === "kind" ? titleOf : topic === "datum" ? datumLabel : topic === "registration" ? registrationLabel : (choice: string) => choice;
     const options = choices.map((choice): [string, string] => [choice, label(choice)]);
     return (
       <Field key={subject} draft={draftOf(answers)} name={subject} label={`${sheet}${t("：", ": ")}${asked}`} options={options} />
@@ -182,11 +187,12 @@ function Sheet({ plan, state, onRemove }: { plan: Plan; state: Job; onRemove: Re
         </div>
       </div>
       <ul className="data-mapping" hidden={!isCurrent}>
-        {columns.map(({ heading, target, value }, at) => (
+        {columns.map(({ heading, target, value, words }, at) => (
           <li key={at} className={heading && targetOf(heading) === "unknown" ? "bg-warning-subtle" : undefined}>
             {heading ? (
               <>
                 <span className="text-body-secondary">{heading} →</span> {titleOf(targetOf(heading))}
+                {words.length > 0 && t(`（${words.join("，")}）`, ` (${words.join(", ")})`)}
               </>
             ) : (
               <>
@@ -207,7 +213,7 @@ function Sheet({ plan, state, onRemove }: { plan: Plan; state: Job; onRemove: Re
             label={t("名单类型", "Kind of list")}
             options={options([...Object.keys(KINDS), kind, "skip"])}
           />
-          {isCurrent && kind === "roster" && (
+          {isCurrent && kind === "roster" && !state.questions.some(({ subject }) => subject === `${source}:registration`) && (
             <Field
               draft={draft}
               name={`${source}:registration`}

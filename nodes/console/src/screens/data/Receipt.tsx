@@ -25,7 +25,7 @@ const RESPELLED = "the person is known under another spelling of the name";
 /** A check does not say whose name or home it would change, except where the names differ. */
 function Overwrites({ receipt, notes }: Outcome): ReactNode {
   const respelled = remarksOf(notes, receipt).filter(({ text }) => text === say(RESPELLED));
-  const changes = receipt.tables.some(({ table, changed }) => ["resident", "household"].includes(table) && changed > 0);
+  const changes = receipt.known_people > 0 && receipt.tables.some(({ table, changed }) => ["resident", "household"].includes(table) && changed > 0);
   const rows = respelled.map(({ source, line }) => t(`${source} 第 ${line} 行`, `${source}, line ${line}`)).join(t("、", "; "));
   return (
     (changes || rows !== "") && (

@@ -11,8 +11,7 @@ import { Field, useDraft } from "../../ui/forms";
 import { Dialog, Facts, Tag } from "../../ui/layout";
 import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
-import { kindLabel } from "../desk/words";
-import { useCodes } from "./words";
+import { eventKindLabel, kindLabel } from "../desk/words";
 
 type Profile = Api["SourceProfile"];
 type Settings = Api["SourceSettings"];
@@ -22,28 +21,28 @@ const BLANK = { name: "", profile: "onenet", mapping: "", properties: "", transp
 
 const lines = (text: string): string[] => text.split("\n").map((line) => line.trim()).filter(Boolean);
 const transportsOf = (profile?: Profile): string[] => profile?.transports ?? Object.keys(TRANSPORTS);
-const nameOf = (line: string): string => line.split("=")[0]?.trim() ?? "";
+const nameOf = (line: string): string => line.split(/[=＝]/)[0]?.trim() ?? "";
 
-/** An update keeps what it does not name, so a deleted property is sent as an empty list. */
+/** An update keeps what it does not name, so a deleted property is sent as an empty list, and a deleted option without a value. */
 function settingsOf(values: typeof BLANK, profiles: Profile[], before?: Settings): Settings {
   const allowed = transportsOf(profiles.find((it) => it.name === values.profile));
   const transport = allowed.includes(values.transport) ? values.transport : (allowed[0] ?? "");
   const [properties, broker] = [lines(values.properties), transport === "http" ? BLANK : values];
-  const deleted = (before?.properties ?? []).map(nameOf).filter((name) => !properties.map(nameOf).includes(name));
+  const options = lines(values.options);
+  const deleted = (now: string[], earlier: string[] = []): string[] => earlier.map(nameOf).filter((name) => !now.map(nameOf).includes(name));
   return {
     profile: values.profile,
     mapping: values.profile ? "" : values.mapping,
-    properties: [...properties, ...deleted.map((name) => `${name}=[]`)],
+    properties: [...properties, ...deleted(properties, before?.properties).map((name) => `${name}=[]`)],
     transport,
     address: broker.address,
     topics: lines(broker.topics),
-    options: lines(values.options),
+    options: [...options, ...deleted(options, before?.options).map((name) => `${name}=`)],
     ca: broker.ca,
   };
 }
 
 function Outcome({ preview: { events, cases, problems } }: { preview: Api["MessagePreview"] }): ReactNode {
-  const eventLabel = useCodes("sensor_event.kind");
   const device = (event: Api["PreviewEvent"]): ReactNode => (
     <>
       {event.device_id} {!event.is_registered && <Tag tone="warning">{t("未登记", "Not registered")}</Tag>} {event.is_self_test && <Tag>{t("自检", "Self-test")}</Tag>}
@@ -60,7 +59,7 @@ function Outcome({ preview: { events, cases, problems } }: { preview: Api["Messa
         empty={<></>}
         columns={[
           { title: t("设备", "Device"), cell: device },
-          { title: t("类型", "Kind"), cell: (event) => eventLabel(event.kind) },
+          { title: t("类型", "Kind"), cell: (event) => eventKindLabel(event.kind) },
           { title: t("数值", "Value"), cell: (event) => `${number(event.value)} ${event.unit}`, numeric: true },
           { title: t("时间", "Time"), cell: (event) => dateTime(event.event_time_us) },
         ]}
@@ -129,11 +128,12 @@ function Fields({ settings, profiles, isNew }: { settings: Settings; profiles: P
 }
 
 export function SourceForm({ profiles, name, before }: { profiles: Profile[]; name?: string; before?: Settings }): ReactNode {
-  const [address, setAddress] = useState<Api["SetSourceResponse"]>();
+  const [address, setAddress] = useState<Api["SetSourceResponse"] & { token: string }>();
   const lists = before && { properties: before.properties.join("\n"), topics: before.topics.join("\n"), options: before.options.join("\n") };
   const initial = before && lists ? { ...BLANK, ...before, ...lists, name: name ?? "" } : BLANK;
   async function submit(values: typeof BLANK): Promise<void> {
-    setAddress(await askFirst("Sources/Set", { name: values.name, settings: settingsOf(values, profiles, before), secret: values.secret, update: Boolean(before) }));
+    const answer = await askFirst("Sources/Set", { name: values.name, settings: settingsOf(values, profiles, before), secret: values.secret, update: Boolean(before) });
+    setAddress(answer && { ...answer, token: answer.secret || values.secret.trim() });
   }
   return (
     <>
@@ -143,7 +143,7 @@ export function SourceForm({ profiles, name, before }: { profiles: Profile[]; na
       {address?.path && !before && (
         <Dialog title={t("请填到平台的推送设置里", "Enter this at the platform")} onClose={() => setAddress(undefined)}>
           <Facts facts={[
-            [t("推送地址", "Address"), <span className="text-break">{location.origin + address.path.replace(/=SECRET$/, `=${address.secret || "SECRET"}`)}</span>],
+            [t("推送地址", "Address"), <span className="text-break">{location.origin + address.path.replace(/=SECRET$/, `=${encodeURIComponent(address.token)}`)}</span>],
             address.secret !== "" && [t("令牌（只显示这一次）", "Token, shown only now"), <span className="text-break">{address.secret}</span>],
           ]} />
         </Dialog>

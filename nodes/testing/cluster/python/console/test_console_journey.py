@@ -9,7 +9,6 @@ import pytest
 from browser import raise_alarms, rpc
 from bureau_files import BUREAU
 from console_widgets import step, table
-from payout_steps import TODAY
 from secure_cluster import secure_cluster
 
 pytestmark = pytest.mark.skipif(not BUREAU.exists(), reason=f"{BUREAU} is missing; set HEARTH_DATA")
@@ -45,7 +44,11 @@ def import_the_lists(bureau, browser, elder, tmp_path):
     browser.check("journey-start")
     browser.fill("选择表格文件", [*sorted(it for it in BUREAU.resolve().iterdir() if it.suffix != ".json"), accounts])
     browser.see("检查完毕", "新增居民\n601", "退回\n0", "紧急联系人电话 → 联系人1电话")
-    browser.see("可在下面修改：", "“是否退役军人”", "已略过表后的备注：第 605 行", "以所在村社为户籍地")
+    browser.see("可在下面修改：", "“是否退役军人”", "已略过表后的备注：第 605 行", "户籍地暂记为不详")
+    browser.fill("所在村社是否就是户籍地", "是，以所在村社为户籍地")
+    browser.click("重新检查")
+    browser.see("检查完毕", "户籍地不详的人，以所在村社为户籍地")
+    browser.gone("已登记的居民会被修改")
     browser.check("journey-checked")
     browser.click("确认导入")
     browser.see("导入完成")
@@ -99,8 +102,7 @@ def grant_it(bureau, browser, elder):
     browser.click("提交申请")
     browser.see("申请编号")
     browser.click("批准")
-    amount = ["金额要计入申报的情况"] if TODAY.year >= 2027 else ["按政策本月 ¥", "按本月金额估算"]
-    browser.see(*amount, "申请前 12 个月", css="[role=dialog]")
+    browser.see("按政策本月 ¥", "按政策批准后共应发 ¥", css="[role=dialog]")
     browser.check("journey-grant")
     browser.click("取消")
     step(browser, "批准", 理由="年龄和户籍已核对")

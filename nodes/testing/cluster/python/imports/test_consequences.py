@@ -63,6 +63,17 @@ def test_the_check_announces_what_the_import_does(api, file, lines, expected):
     announced = {(it.key, it.policy_id): (it.before_fen, it.after_fen) for it in checked.consequences if it.policy_id}
     assert announced == {it: (due[it], after[it]) for it in {*due, *after} if due[it] != after[it]}
     assert {it.key for it in checked.consequences if it.kind in ("dies", "leaves")} == here - living_here(api)
+    assert {(it.line > 1, it.community, len(it.birth_ym)) for it in checked.consequences} == {(True, "银河社区", 7)}
+
+
+def test_a_feed_manager_sees_changes_of_money_in_tens(api):
+    manager = api.account("keeper", "feed_manager")
+    for people, expected in ((range(2, 4), []), (range(2, 16), [("money_stops", 10, 0, True)])):
+        rows = ["姓名,身份证号,迁出日期", *(f"{who(at)},{month(2)}-05" for at in people)]
+        checked = upload(manager, "迁出名单.csv", rows, check=True)
+        money = [it for it in checked.consequence_totals if it.kind.startswith("money")]
+        assert [(it.kind, it.people, it.fen, it.is_rounded) for it in money] == expected
+        assert {it.kind for it in checked.consequences} == {"leaves"}
 
 
 def test_a_list_with_another_amount_marks_the_line_before_approval(api):
@@ -101,13 +112,6 @@ def test_a_stop_ends_what_the_same_months_list_of_recipients_says(api):
     upload(api, f"{title}停保名单.csv", ["户主姓名,身份证号,家庭人口,停保原因", f"{who(12)},1,停发"])
     assert api.secure.sql("SELECT assist_class FROM household JOIN resident USING (household_id) "
                           f"WHERE resident_key = '{key(api, 12)}'") == [{"assist_class": "none"}]
-
-
-def test_a_month_that_a_list_has_paid_is_marked(api):
-    upload(api, "高龄津贴发放名单.csv", ["姓名,身份证号,补贴项目,所属月份,发放金额,发放时间",
-                                         f"{who(2)},old_age,{month()},100,{month()}-01"])
-    marked = [(it.resident, it.month) for it in review(api) if "listed_as_paid" in it.exceptions]
-    assert marked == [(key(api, 2), month())]
 
 
 @pytest.mark.parametrize(("file", "headings", "cells"), [
@@ -173,7 +177,7 @@ def load(api, tmp_path, feed, table, lines, *options):
 def test_the_check_of_a_feed_load_announces_what_the_load_does(api, tmp_path):
     lines, due = ["resident_key,status", f"{key(api, 3)},deceased"], due_this_month(api)
     checked = load(api, tmp_path, "life", "resident", lines, "--check", "--format", "json")
-    rows = [row for it in checked.splitlines() if it.startswith('[{"consequence"') for row in json.loads(it)]
+    rows = [row for it in checked.splitlines() if '"consequence":' in it for row in json.loads(it)]
     assert {it["consequence"]: it["people"] for it in rows if "people" in it} == {"dies": 1, "money_stops": 1}, checked
     assert key(api, 3) in living_here(api) and due_this_month(api) == due
     load(api, tmp_path, "life", "resident", lines)

@@ -93,7 +93,7 @@ def dirty_roster(path, people, shift):
 def test_the_folder_gives_the_truth_and_an_alarm_reaches_the_contacts(office, truth, tmp_path):
     office.secure.done("site", "column", "resident.veteran", "--type", "boolean", "--class", "personal",
                        "--title", "是否退役军人")
-    office.take(BUREAU)
+    office.take(BUREAU, "--answer", "registration=community")
     assert counts(office) == [601, 440, 440, 12, 120, 601]
     found = compare(office, truth)
     assert all(found[it["number"]]["address"] == it["address"] for it in truth)

@@ -141,5 +141,5 @@ def test_what_was_refused_is_told_by_cause(office: Cluster, tmp_path: Path) -> N
     rows = [f"refused-{at},{'many' if at % 3 else at},2025-11-30" for at in range(90)]
     file = tmp_path / "homes.csv"
     file.write_text("\n".join(["org_id,capacity,as_of", *rows]), encoding="utf-8")
-    _, said = load(office, "refused", file)
+    _, said = load(office, "refused", file, status=REFUSED)
     assert "30 of 90 rows were taken; refused: 60 as line 3: " in said.splitlines()[-1], said

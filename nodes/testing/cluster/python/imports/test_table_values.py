@@ -167,7 +167,7 @@ def test_a_workbook_is_read_as_shown_or_refused(office, tmp_path):
         book.writestr("xl/sharedStrings.xml", f"<sst><si><t>1</t></si><si>{runs}</si></sst>")
         book.writestr("xl/styles.xml",
                       f"<styleSheet><numFmts>{formats}</numFmts><cellXfs>{styles}</cellXfs></styleSheet>")
-    said = office.load("meal", tmp_path / "a.xlsx", "--day", DAY)
-    for part in ('"2万"', '"B5" (价格) is struck', '"B6" (价格) is struck', "价格 is read as fen"):
+    said = office.load("meal", tmp_path / "a.xlsx", "--day", DAY, codes='[units]\nprice_fen = "分"', status=3)
+    for part in ('"2万"', '"B5" (价格) is struck', '"B6" (价格) is struck'):
         assert part in said
     assert office.rows("SELECT meal_id, price_fen FROM meal ORDER BY 2") == ["H0012,1", "000-013,2"]

@@ -27,13 +27,13 @@ ROWS = "time|sensor|state\n11/12/2025 08:00|hall|ON\n11/12/2025 08:05|hall|ON\n1
 
 @pytest.fixture
 def replay(run: Command, tmp_path: Path) -> Command:
-    """Replays a text as a file of some name, with a source of the test's own."""
+    """Replays a text as a file of some name, with a source and a device of the test's own."""
     mapping = tmp_path / "mapping.toml"
     mapping.write_text(MAPPING.replace("SOURCE", tmp_path.name), encoding="utf-8")
 
     def replay(name: str, text: str, *words: str) -> CompletedProcess[str]:
         file = tmp_path / name
-        file.write_bytes(text.encode())
+        file.write_bytes(text.replace("hall", tmp_path.name).encode())
         return run("replay", file, "--mapping", mapping, *words)
 
     return replay
@@ -43,7 +43,7 @@ def test_a_copy_counts_nothing_twice(replay: Command) -> None:
     first = replay("export.csv", ROWS)
     assert first.returncode == TAKEN, first.stderr
     assert first.stdout.startswith("2 accepted, 0 duplicates, 0 rejected, 0 bad lines, 1 rows without an event;")
-    for copy in ("export (1).csv", "export - Copy.csv", "export - 副本.csv"):
+    for copy in ("export (1).csv", "export - Copy.csv", "export - 副本.csv", "renamed.csv"):
         assert replay(copy, ROWS).stdout.startswith("0 accepted, 2 duplicates"), copy
     assert replay("november.csv", ROWS, "--name", "export.csv").stdout.startswith("0 accepted, 2 duplicates")
     grown = replay("export.csv", ROWS + "11/12/2025 08:07|hall|ON\n")

@@ -197,7 +197,7 @@ def test_no_file_of_an_unencrypted_node_has_an_identifier(office, tmp_path):
         done(run("feed", "push", tmp_path / "feed.toml"))
         row = {"resident_key": "new", "name_mask": NAME, "id_mask": NUMBER}
         assert "2 rejected" in load(row, row | {"电话": PHONE, "卡": CARD}, row | {"sex": f"问{SON}"}).stdout
-        assert "citizen numbers are used as keys" in load({"resident_key": "330121310414965", "sex": "M"}).stderr
+        assert "is no key" in load({"resident_key": "330121310414965", "sex": "M"}).stderr
         assert done(run("events", "dead-letters", "--format", "csv")).count("roster") == 2
         done(run("lake", "seal"))
         done(run("cluster", "backup", "--out", folder / "backup"))

@@ -134,6 +134,8 @@ def test_a_query_fills_a_feed_and_loses_no_tie(site, engine):
     execute(f"INSERT INTO homes VALUES ('{engine}-tie', NULL, '9', NULL, {NOON});"
             f"UPDATE homes SET gone = true, changed = '2026-01-06' WHERE id IN ('{engine}1', '{engine}2')")
     wait_count(site, own, 5)
+    execute(f"INSERT INTO homes VALUES ('{engine}-slow', NULL, '9', NULL, '2026-01-05 23:59:30')")
+    wait_count(site, own, 6)
     wait_source(site, f"{engine}-untrusted", "error", "certificate")
 
 

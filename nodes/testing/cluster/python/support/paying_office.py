@@ -53,7 +53,7 @@ def paying_office(folder: Path) -> Iterator[Api]:
         secure.done("settings", "time-zone", "--", f"{OFFSET:+03}:00")
         api.second = api.account("li", "owner")
         upload(api, "区划.csv", ["code,name", "990201,临江区", f"{EAST[:9]},东湖街道", f"{EAST},银河社区"])
-        upload(api, "花名册.csv", roster(range(20)), day=f"{month(8)}-01")
+        upload(api, "花名册.csv", roster(range(20)), day=f"{month(8)}-01", answers=["registration=community"])
         for text in (POLICY, DIBAO):
             pushed = api("Subsidies/PushPolicy", text=text)
             api.second("Subsidies/ChangePolicy", policy_id=pushed.policy_id, digest=pushed.digest, action="approve")

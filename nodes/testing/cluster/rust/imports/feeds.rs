@@ -53,14 +53,14 @@ async fn a_feed_is_loaded_twice_late_and_wrong() {
     text.push_str("{\"seq\":503,\"row\":{}}\n");
     text.push_str(&line(504, now_us, "r3", 2).replace("\"disab_level\":2", "\"living\":\"alone\""));
     let file = write(folder.path(), "rows.ndjson", &text);
-    let loaded = cluster.stdout(&["feed", "load", "disabled-persons", &file]).await;
+    let loaded = load_with_rejections(&cluster, "disabled-persons", &file).await;
     assert!(
         loaded.starts_with("504 rows: 501 applied, 1 superseded, 0 duplicates, 1 late, 2 rejected"),
         "{loaded}"
     );
     let leader = cluster.leader().await;
     cluster.nodes[leader].kill();
-    let again = cluster.stdout(&["feed", "load", "disabled-persons", &file]).await;
+    let again = load_with_rejections(&cluster, "disabled-persons", &file).await;
     assert!(again.contains(" 0 applied, 0 superseded, 502 duplicates"), "{again}");
     cluster.nodes[leader].start();
     cluster.nodes[leader].wait_up().await;
@@ -107,6 +107,12 @@ async fn a_feed_is_loaded_twice_late_and_wrong() {
     assert!(listed.contains("lateness_h = 24"), "{listed}");
     an_export_in_gb18030_is_taken(&cluster, folder.path()).await;
     cluster.same_state().await;
+}
+
+async fn load_with_rejections(cluster: &Cluster, feed: &str, file: &str) -> String {
+    let ended = cluster.run(&["feed", "load", feed, file]).await;
+    assert_eq!(ended.status.code(), Some(3), "{}", String::from_utf8_lossy(&ended.stderr));
+    String::from_utf8(ended.stdout).unwrap()
 }
 
 /// What a file was written in is seen in its bytes, and may be said.
@@ -252,7 +258,7 @@ async fn the_files_of_two_days_and_a_correction() {
     assert!(load(first).await.starts_with("2 rows: 0 applied, 0 superseded, 2 duplicates"));
     let second = "resident_key,name_mask,as_of\nr1,couple,2026-02-02\n,x,2026-02-02\n\"r3,x,y\n";
     assert!(
-        load(second)
+        load_with_rejections(&cluster, "registry", &write(folder.path(), "day.csv", second))
             .await
             .starts_with("3 rows: 1 applied, 0 superseded, 0 duplicates, 0 late, 2 rejected")
     );

@@ -290,7 +290,6 @@ impl Cluster {
 /// Runs the command line; it gets a minute.
 pub(crate) async fn hearth(arguments: &[&str], addresses: &str) -> Output {
     let mut command = tokio::process::Command::new(launcher::program());
-    command.env("HEARTH_READ", "linearizable");
     command.args(arguments).env("HEARTH_ADDR", addresses).env("USER", "tester");
     command.stdin(Stdio::null()).kill_on_drop(true);
     let output = tokio::time::timeout(Duration::from_mins(1), command.output());
