@@ -24,7 +24,8 @@ pub struct Security {
     /// themselves too, instead of the cluster's authority. Renewed files are used without a restart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<SiteFiles>,
-    /// Host names for this node's certificate, besides its addresses and `localhost`.
+    /// Host names of this node, besides its addresses and `localhost`. They go into its certificate. Without TLS and
+    /// sign-in, the HTTP port refuses any other name with a domain.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
     /// The site's OpenID Connect provider.

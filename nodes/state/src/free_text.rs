@@ -59,6 +59,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         // Rows and dead letters are masked where they are read, since repeats are compared there. The others hold
         // measurements and definitions.
         C::UpsertRows { .. }
+        | C::LoadRows { .. }
         | C::TellRows { .. }
         | C::RecordDeadLetters(_)
         | C::ReportUnreadable(_)
@@ -85,6 +86,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::PushView { .. }
         | C::RetireView { .. }
         | C::AgreeOn(_)
+        | C::Found(_)
         | C::PushPolicy { .. }
         | C::ApprovePolicy { .. }
         | C::DecideMeal(_)
@@ -124,7 +126,9 @@ pub fn of_loaded_devices(
     visit: Visit<'_>,
 ) {
     let (feed, rows) = match command {
-        Command::UpsertRows { table, rows } if table == "device" => {
+        Command::UpsertRows { table, rows } | Command::LoadRows { table, rows, .. }
+            if table == "device" =>
+        {
             return rows.iter_mut().for_each(|it| of_record("device", it, visit));
         }
         Command::TellRows { feed, rows, .. } => (feed, rows),
@@ -223,6 +227,7 @@ fn of_payout(step: &mut PayoutStep, visit: Visit<'_>) {
         | P::Recover(
             R::Propose { reason, .. } | R::WriteOff { reason, .. } | R::Drop { reason, .. },
         ) => visit(Prose, reason),
+        P::DecideListed(listed) => visit(Prose, &mut listed.reason),
         P::NamePayee(payee) => visit(Prose, &mut payee.reason),
         P::ConfirmRestore(answers) => visit(Prose, &mut answers.reason),
         P::Answer { lines, .. } => lines.iter_mut().for_each(|it| visit(Prose, &mut it.code)),
@@ -237,6 +242,7 @@ fn of_payout(step: &mut PayoutStep, visit: Visit<'_>) {
         | P::Send { .. }
         | P::Close { .. }
         | P::Check { .. }
+        | P::NoteReview { .. }
         | P::Recover(R::TakeUp { .. } | R::Collect { .. }) => {}
     }
 }
@@ -304,7 +310,7 @@ fn of_import(step: &mut Step, visit: Visit<'_>) {
                 *toml = toml.replacen(line, &title, 1);
             }
         }
-        Step::Write { .. } | Step::Undo { .. } => {}
+        Step::Write { .. } | Step::Undo { .. } | Step::UndoIdentities { .. } => {}
     }
 }
 

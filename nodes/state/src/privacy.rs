@@ -78,6 +78,9 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     }
     entities.extend(state.write_registers(at, |it| it.erase(&erasure, &measuring)));
     erase_entities(state, &entities);
+    if state.level >= Level::V2 {
+        state.write_registers(at, |it| it.blank_mentions(key));
+    }
     state.subsidies.claims.dossiers.erase(|it| it == key);
 
     for (case, _) in crate::positions::of_resident(state, key) {

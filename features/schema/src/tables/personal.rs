@@ -145,6 +145,11 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     mention("alert_history", &["actor", "reason"]),
     mention("notice", &["reason"]),
     mention("check_in", &["actor"]),
+    mention("task", &["note", "answer"]),
+    mention("visit", &["finding"]),
+    mention("service_record", &["comment"]),
+    mention("tag", &["reason"]),
+    mention("rescue_note", &["key_holder", "advice", "medical"]),
     mention("dead_letter", &["source", "reason", "payload"]),
     mention("query_log", &["sql"]),
     ("subsidy", OWN, ACCOUNTS),
@@ -191,6 +196,14 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("forgotten", OWN, PROOF),
     ("erasure", OWN, PROOF),
 ];
+
+/// The texts in which other people's rows can name somebody, by table.
+pub fn mentioning_texts() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    RULES.iter().filter_map(|rule| match *rule {
+        (table, Link::Mention(columns), Fate::Blank(_)) => Some((table, columns)),
+        _ => None,
+    })
+}
 
 /// The free texts of records that are kept. An erasure blanks those that a person wrote, in the rows that [`RULES`]
 /// finds. A ledger entry leaves its digest first.

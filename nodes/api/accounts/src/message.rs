@@ -30,6 +30,7 @@ pub(crate) fn myself(state: &State, caller: &Caller, is_city: bool) -> Myself {
         .filter(|it| is_staff && it.kind == access::Kind::Person && !it.title.is_empty());
     Myself {
         is_city,
+        must_change_password: caller.must_change_password(),
         is_technician: authorization::caller::is_technician(state, caller),
         colleagues: titled.map(|it| (it.name.clone(), it.title.clone())).collect(),
         name: caller.name.clone(),

@@ -20,6 +20,7 @@ pub mod protection;
 pub mod reading;
 pub mod residents;
 pub mod status;
+pub mod technician;
 pub mod write_scope;
 
 pub use api::Api;

@@ -159,6 +159,7 @@ actions! {
         "fund" => [policy_id year from_fen to_fen reason] refuses [fen],
         "draft" => [batch_id month] refuses [policy_id resident],
         "withdraw" => [batch_id resident policy_id reason] refuses [fen],
+        "pay_anyway" "paid_elsewhere" => [batch_id resident policy_id month reason] refuses [fen to_month],
         "approve" => [batch_id over_budget seen] refuses [policy_id resident],
         "cancel" => [batch_id reason] refuses [policy_id resident],
         "seal" => [batch_id form seen] refuses [policy_id resident],

@@ -68,6 +68,7 @@ pub(crate) fn start(
         .layer(Extension(Arc::clone(&doors.capacity)))
         .layer(from_fn(gateway::gzip::compress))
         .layer(from_fn_with_state(Arc::clone(&doors.api), accounts_api::members::allow))
+        .layer(from_fn_with_state(Arc::clone(doors), crate::foreign::refuse_foreign))
         .layer(DefaultBodyLimit::max(doors.limits.request_bytes))
         .layer(from_fn_with_state(
             Arc::clone(&doors.operations),

@@ -15,6 +15,7 @@ mod cockpit;
 mod compression;
 mod doors;
 mod error;
+mod foreign;
 mod gateway;
 mod http;
 pub mod server;

@@ -2,7 +2,7 @@
 
 use crate::batch_review::{Review, find};
 use crate::payouts::{batch_message, catch_up, form, message, take};
-use crate::{Parts, SubsidiesApi, batch_review, files};
+use crate::{Parts, SubsidiesApi, batch_review, files, listed_months, seen_accounts};
 use access::Right;
 use authorization::status::from_refusal;
 use payouts::{Batch, BatchState, FileFormat, FileRow, Layout, PayoutStep, Reviewed, SealedFile};
@@ -50,6 +50,12 @@ fn unchanged(batch: &Batch) -> StepPayoutResponse {
     StepPayoutResponse { batch: Some(batch_message(batch)), ..StepPayoutResponse::default() }
 }
 
+fn not_approved(batch: &Batch) -> Status {
+    let advice =
+        if batch.is_open() { "approve it first" } else { "it cannot be sealed in this form" };
+    Status::failed_precondition(format!("batch {} is {}: {advice}", batch.id, batch.state.as_str()))
+}
+
 /// Approves or seals a batch after its lines were checked once more. `None` where the plain step has the answer,
 /// which is a repeat's or a refusal.
 #[macros::boxed]
@@ -69,17 +75,7 @@ pub(super) async fn approve_or_seal(
             Some(_) if sealed.is_some_and(|it| layout(&it.layout).ok() == wanted) => {
                 return Ok(Some(unchanged(&batch)));
             }
-            Some(_) if batch.state != BatchState::Approved => {
-                let state = batch.state.as_str();
-                let advice = if batch.is_open() {
-                    "approve it first"
-                } else {
-                    "it cannot be sealed in this form"
-                };
-                return Err(Status::failed_precondition(format!(
-                    "batch {id} is {state}: {advice}"
-                )));
-            }
+            Some(_) if batch.state != BatchState::Approved => return Err(not_approved(&batch)),
             _ => {}
         }
         let mut review = checked(api, id).await?;
@@ -90,6 +86,9 @@ pub(super) async fn approve_or_seal(
         }
         if let Some(layout) = &wanted {
             left_out.extend(withdraw_unpayable(api, &mut review, layout, &request.actor).await?);
+            left_out.extend(listed_months::leave_out(api, &mut review, request).await?);
+        } else if request.seen.is_empty() {
+            seen_accounts::check(api, &review).await?;
         }
         let revision = review.batch.revision();
         let approved = batch_review::stored(api, &review.payouts, id).await?;
@@ -233,7 +232,13 @@ fn check(review: &Review, layout: &Layout, approved: Option<&BatchReview>) -> Re
             if has_identifiers { &line.account_id } else { "" },
         ]
     }
+    fn paid_anyway(line: &proto::hearth::PayoutLine) -> Option<[&str; 3]> {
+        let is_decided = line.changes.iter().any(|it| it == listed_months::PAID_ANYWAY);
+        is_decided.then_some([line.resident.as_str(), &line.policy_id, &line.month])
+    }
     let has_identifiers = layout.has_identifiers();
+    let decided: Option<HashSet<_>> =
+        approved.map(|it| it.lines.iter().filter_map(paid_anyway).collect());
     let approved: Option<HashSet<_>> =
         approved.map(|it| it.lines.iter().map(|it| target(it, has_identifiers)).collect());
     let (mut faults, mut numbers) = (BTreeSet::new(), Vec::new());
@@ -250,6 +255,11 @@ fn check(review: &Review, layout: &Layout, approved: Option<&BatchReview>) -> Re
             "the layout has no column for another payee".to_owned()
         } else if approved.as_ref().is_some_and(|it| !it.contains(&target(line, has_identifiers))) {
             "a payee or an account changed after the approval (approve again)".to_owned()
+        } else if paid_anyway(line)
+            .zip(decided.as_ref())
+            .is_some_and(|(it, all)| !all.contains(&it))
+        {
+            "a listed month was released after the approval (approve again)".to_owned()
         } else {
             continue;
         });

@@ -1,7 +1,7 @@
 //! Reads a bank's reply. Rows without hearth's reference are matched by account, or else by their number.
 
 use crate::SubsidiesApi;
-use crate::bank_sheet::{ROWS_MAX, ReadBankReply, Row};
+use crate::bank_sheet::{ROWS_MAX, ReadBankReply, Row, rows_of_text};
 use crate::batch_review::{find, sealed_lines, sealed_payee};
 use crate::list_answers::ListAnswers;
 use crate::payouts::form;
@@ -54,7 +54,7 @@ fn rows(
         return Err(too_large());
     }
     let rows = if file.is_empty() {
-        form.rows(text).take(ROWS_MAX + 1).collect()
+        rows_of_text(text, form.separator).map_err(invalid)?
     } else {
         ReadBankReply::read(form, glossary, file)?
     };
@@ -82,7 +82,7 @@ impl<'a> Reply<'a> {
             (Column::Reason, &form.reason),
         ];
         let (at, columns) = rows.iter().take(TOP_ROWS).enumerate().find_map(|(at, row)| {
-            let headings = row.1.as_ref()?;
+            let headings = &row.1;
             let mut columns = PaymentList::Reply.columns(headings, glossary);
             for (column, title) in named {
                 if columns.get(&column).is_some_and(|at| glossary.choice(&headings[*at]).is_some())
@@ -102,11 +102,11 @@ impl<'a> Reply<'a> {
                 .then_some((at, columns))
         })?;
         let state = columns[&Column::State];
-        let original = rows[at].1.clone()?;
-        for cell in rows[at + 1..].iter_mut().filter_map(|it| it.1.as_mut()?.get_mut(state)) {
+        let original = rows[at].1.clone();
+        for cell in rows[at + 1..].iter_mut().filter_map(|it| it.1.get_mut(state)) {
             *cell = glossary.translate(&original[state], cell).to_owned();
         }
-        let headings = rows[at].1.as_mut()?;
+        let headings = &mut rows[at].1;
         headings
             .iter_mut()
             .filter(|it| named.iter().any(|named| named.1 == it.trim()))
@@ -120,7 +120,7 @@ impl<'a> Reply<'a> {
     }
 
     fn cell(&self, row: usize, column: Column) -> &str {
-        let cell = self.columns.get(&column).and_then(|at| self.rows[row].1.as_ref()?.get(*at));
+        let cell = self.columns.get(&column).and_then(|at| self.rows[row].1.get(*at));
         cell.map_or("", |it| it.trim())
     }
 
@@ -170,10 +170,7 @@ impl<'a> Reply<'a> {
                         .columns(std::slice::from_ref(heading), glossary)
                         .contains_key(&Column::State));
             let cell = |row: usize| {
-                glossary.translate(
-                    heading,
-                    self.rows[row].1.iter().flatten().nth(at).map_or("", |it| it.trim()),
-                )
+                glossary.translate(heading, self.rows[row].1.get(at).map_or("", |it| it.trim()))
             };
             if let Some(row) = (1..self.rows.len())
                 .find(|row| self.contradicts(*row, (heading, is_state), cell(*row)))
@@ -195,15 +192,12 @@ impl<'a> Reply<'a> {
                 line.len() >= 6 && line.parse::<u32>().is_ok() && is_batch(batch)
             })
         };
-        self.rows
-            .iter()
-            .take(TOP_ROWS)
-            .find_map(|row| row.1.as_ref()?.iter().position(is_reference))
+        self.rows.iter().take(TOP_ROWS).find_map(|row| row.1.iter().position(is_reference))
     }
 
     /// Makes a column the one from which the form reads references.
     fn use_as_references(&mut self, column: usize) {
-        let Some(headings) = &mut self.rows[0].1 else { return };
+        let headings = &mut self.rows[0].1;
         headings.iter_mut().filter(|it| it.trim() == self.form.reference).for_each(String::clear);
         headings.resize(headings.len().max(column + 1), String::new());
         headings[column].clone_from(&self.form.reference);
@@ -234,7 +228,7 @@ impl<'a> Reply<'a> {
         }
         let is_payment = |row: &usize| {
             self.form.fen(self.cell(*row, Column::Amount)).is_some()
-                && !self.rows[*row].1.iter().flatten().any(|it| self.form.is_totals_word(it))
+                && !self.rows[*row].1.iter().any(|it| self.form.is_totals_word(it))
         };
         let rows: Vec<usize> = (1..self.rows.len()).filter(is_payment).collect();
         let has_accounts = self.columns.contains_key(&Column::Account) && !by_account.is_empty();
@@ -267,7 +261,7 @@ impl<'a> Reply<'a> {
     }
 
     fn add_references(&mut self, batch: &str, sent: &[Sent]) -> Result<(), String> {
-        let column = self.rows[0].1.as_ref().map_or(0, Vec::len);
+        let column = self.rows[0].1.len();
         for (lines, mut rows) in self.candidates(sent)? {
             // Equal lines are paid from the first and returned from the last, however a later reply is sorted.
             let rank = |row: &usize| {
@@ -287,7 +281,7 @@ impl<'a> Reply<'a> {
                 ));
             }
             for (row, at) in rows.into_iter().zip(lines) {
-                let cells = self.rows[row].1.get_or_insert_default();
+                let cells = &mut self.rows[row].1;
                 cells.resize(column, String::new());
                 cells.push(format!("{batch}-{:06}", sent[at].0.line));
             }
@@ -311,8 +305,7 @@ pub(super) async fn lines(
     let glossary = &answers.glossary.clone();
     let (mut rows, (payouts, _)) =
         (block_in_place(|| rows(&form, glossary, text, file))?, find(api, batch)?);
-    let top: Vec<String> =
-        rows.iter().take(TOP_ROWS).filter_map(|it| it.1.clone()).flatten().collect();
+    let top: Vec<String> = rows.iter().take(TOP_ROWS).flat_map(|it| it.1.clone()).collect();
     PaymentList::Reply.check_answers(&top, glossary).map_err(invalid)?;
     // A withdrawal may well leave this reply unreadable.
     if glossary.only_withdraws() {

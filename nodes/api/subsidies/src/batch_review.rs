@@ -1,5 +1,6 @@
 //! What somebody sees before approving a batch: its lines, their exceptions, and what changed since last month.
 
+use crate::listed_months::{LISTED, PAID_ANYWAY};
 use crate::payouts::batch_message;
 use crate::{Parts, SubsidiesApi, files};
 use authorization::status::from_vault;
@@ -39,7 +40,7 @@ impl Review {
         lines.filter(|it| it.exceptions.iter().any(|it| it == NOT_DUE)).map(|it| it.line)
     }
 
-    fn summarise(&mut self) {
+    pub(super) fn summarise(&mut self) {
         let Self { payouts, batch, shown, .. } = self;
         shown.totals = totals(&shown.lines);
         shown.warnings = shown.totals.iter().filter_map(|it| warning(payouts, batch, it)).collect();
@@ -237,6 +238,13 @@ fn assess(state: &State, batch: payouts::Month, lines: &mut [PayoutLine]) {
             .is_some_and(|it| claim.is_payable(due.month, it, today.month()))
             && !subsidies.payouts.is_held(&line.policy_id, &line.resident, batch);
         let unpaid = claims::MonthDue { sent_fen: 0, drafted_fen: 0, ..due.clone() }.owed_fen();
+        let is_listed =
+            crate::listed_amounts::is_paid(state, (claim, policy), &due, line.offset_fen);
+        let is_decided = is_listed
+            && line.month.parse().is_ok_and(|month| {
+                subsidies.payouts.is_paid_anyway(&line.policy_id, &line.resident, month)
+            });
+        mark(&mut line.changes, &[(PAID_ANYWAY, is_decided)]);
         let marks = [
             (NOT_DUE, !is_payable || unpaid < due.sent_fen + due.drafted_fen),
             ("unsupported", !due.is_supported()),
@@ -245,7 +253,7 @@ fn assess(state: &State, batch: payouts::Month, lines: &mut [PayoutLine]) {
             ("review_overdue", is_past(dossier.review_due(claim, procedure))),
             ("proof_of_life_overdue", is_past(dossier.proof_of_life_due(claim, procedure))),
             ("challenged", dossier.is_challenged()),
-            ("listed_as_paid", crate::listed_amounts::is_paid(state, (claim, policy), &due)),
+            (LISTED, is_listed && !is_decided),
             ("list_differs", crate::listed_amounts::differs(state, (claim, policy), &due, &due_in)),
         ];
         mark(&mut line.exceptions, &marks);
@@ -437,9 +445,6 @@ pub(super) async fn show(
     api: &SubsidiesApi,
     request: &ReviewBatchRequest,
 ) -> Result<(Parts<BatchReview>, Vec<String>), Status> {
-    if api.replica.machine().read().level() < state::Level::BENEFITS {
-        return Err(Status::failed_precondition(super::payouts::NOT_UPGRADED));
-    }
     let id = &request.batch_id;
     let (payouts, batch) = find(api, id)?;
     let sealed = if batch.is_sealed() { stored(api, &payouts, id).await? } else { None };
@@ -454,6 +459,7 @@ pub(super) async fn show(
         None => {
             let mut review = compute(api, id)?;
             compare(api, &mut review).await?;
+            crate::seen_accounts::record(api, &mut review).await?;
             (std::mem::take(&mut review.shown), review.batch.clone())
         }
     };

@@ -6,13 +6,13 @@ use crate::list_answers::ListAnswers;
 use crate::recipients::{ReadRecipients, Recipient};
 use crate::{SubsidiesApi, unexpected};
 use authorization::caller::{acting, current, sees};
-use authorization::status::{from_raft, from_refusal, from_vault};
+use authorization::status::{from_refusal, from_vault};
 use claims::{CaseStep, Circumstances as _, ClaimStep, Grant, Progress, Said};
 use entitlements::Matched;
 use proto::hearth::{GrantManyRequest, GrantManyResponse, GrantOutcome, MatchRequest};
 use replica::identities::{Vault, identity_of, unlock};
 use schema::identity::{compact, name};
-use state::{CASE_STEPS_MAX, Level, State};
+use state::{CASE_STEPS_MAX, State};
 use tonic::Status;
 
 /// People in one call.
@@ -42,7 +42,6 @@ pub(super) async fn select(api: &SubsidiesApi, request: &GrantManyRequest) -> Re
         reason: request.reason.clone(),
     };
     ClaimStep::Grant(said.clone(), Grant::default()).check().map_err(from_refusal)?;
-    api.replica.until_level(|it| it >= Level::BENEFITS).await.map_err(|error| from_raft(&error))?;
     if request.table.is_empty() && request.month.is_empty() && request.answers.is_empty() {
         entitled(api, request, &said).await
     } else {
@@ -214,6 +213,7 @@ pub(super) async fn grant(
             owed_fen: months.iter().map(claims::MonthDue::owed_fen).sum(),
             lacks_account: !claim_id.is_empty()
                 && payee.is_ok_and(|it| it.is_none_or(|it| it.bank_account.is_empty())),
+            name_mask: crate::papers::person(&state, &application.resident),
             row,
             resident: application.resident,
             claim_id,

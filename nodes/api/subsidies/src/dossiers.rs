@@ -63,7 +63,12 @@ pub(super) fn details(api: &SubsidiesApi, state: &State, id: &str) -> Result<Cla
         overpaid_fen: it.overpaid_fen(),
         resident: it.resident,
     };
+    let at = schema::At { time_us: state.clock_us(), ..schema::At::default() };
+    let granted = claims::with_grant(claims, id, at, &state.answers());
+    let granted = granted.and_then(|copy| Some(months(state, &copy, copy.get(id)?)));
+    let granted = granted.into_iter().flatten();
     Ok(ClaimDetails {
+        if_granted: granted.filter(|it| it.owed_fen() > 0).map(month).collect(),
         claim: Some(annotate(message(state, claim), forecast(api, state, claim))),
         resident: claim.resident.clone(),
         stages: stages.collect(),

@@ -2,6 +2,7 @@
 
 use claims::{Claim, MonthDue};
 use policies::{Month, Policy, Subject};
+use proto::hearth::PayoutLine;
 use schema::table::Cell;
 use schema::{civil, dictionary};
 use state::State;
@@ -73,26 +74,47 @@ fn subsidy_cell(state: &State, id: &str, column: &str) -> Option<Cell> {
     state.rows().get("subsidy", id.as_bytes())?.get(at).cloned()
 }
 
-/// Their amounts.
-fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec<i64> {
-    let amount = |id| match subsidy_cell(state, id, "amount_fen")? {
+fn amount(state: &State, id: &str) -> Option<i64> {
+    match subsidy_cell(state, id, "amount_fen")? {
         Cell::Int(fen @ 1..) => Some(fen),
         _ => None,
-    };
-    registered_ids(state, people, policy, month).into_iter().filter_map(amount).collect()
+    }
 }
 
-/// Whether an office's list says that a month was paid, of which hearth has sent nothing.
-pub(super) fn is_paid(state: &State, (claim, policy): (&Claim, &Policy), due: &MonthDue) -> bool {
-    let is_paid = |id: &str| match state.rows().text("subsidy", id, "state") {
+/// Their amounts.
+fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec<i64> {
+    let ids = registered_ids(state, people, policy, month);
+    ids.into_iter().filter_map(|id| amount(state, id)).collect()
+}
+
+/// The rows of the register of payments that say that a month of a claim was paid.
+fn paid_ids<'a>(state: &'a State, claim: &Claim, policy: &Policy, month: Month) -> Vec<&'a str> {
+    let mut ids = registered_ids(state, &beneficiaries(state, claim, policy), &claim.policy, month);
+    ids.retain(|id| match state.rows().text("subsidy", id, "state") {
         Some(word) => word == "paid",
         None => matches!(subsidy_cell(state, id, "paid_ts"), Some(Cell::Time(_))),
-    };
+    });
+    ids
+}
+
+/// Whether an office's list says that a month was paid, of which hearth has paid nothing but an offset.
+pub(super) fn is_paid(
+    state: &State,
+    (claim, policy): (&Claim, &Policy),
+    due: &MonthDue,
+    offset_fen: i64,
+) -> bool {
     state.rows().count("subsidy") > 0
-        && due.sent_fen == 0
-        && registered_ids(state, &beneficiaries(state, claim, policy), &claim.policy, due.month)
-            .into_iter()
-            .any(is_paid)
+        && due.paid_fen + due.sent_fen <= offset_fen
+        && !paid_ids(state, claim, policy, due.month).is_empty()
+}
+
+/// What the lists say was paid for a line's month; `None` if one of their rows states no amount.
+pub(super) fn paid_fen(state: &State, line: &PayoutLine) -> Option<i64> {
+    let claim = state.subsidies().claims.get(&line.claim_id)?;
+    let policy = state.subsidies().entitlements.last_policy(&claim.policy)?;
+    let ids = paid_ids(state, claim, policy, Month::parse(&line.month)?);
+    ids.into_iter().map(|id| amount(state, id)).sum::<Option<i64>>().filter(|fen| *fen > 0)
 }
 
 /// Whether a list states another amount for a month. A list that agreed in its own month is merely older than a raise.

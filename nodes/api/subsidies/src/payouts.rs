@@ -1,7 +1,7 @@
 //! Payouts: their steps, the bank's answer, and lists.
 
 use crate::bank_reply::lines;
-use crate::{SubsidiesApi, bank_file, batch_review, unexpected};
+use crate::{SubsidiesApi, bank_file, batch_review, listed_months, unexpected};
 use authorization::caller::acting;
 use payouts::{
     ANSWERS_MAX, Account as Known, Answered, Batch, Book, Books, CanteenRules, Class, CollectedBy,
@@ -16,8 +16,6 @@ use state::{Command, Level, Reply};
 use std::time::{Duration, Instant};
 use tonic::Status;
 
-pub(super) const NOT_UPGRADED: &str =
-    "upgrade all nodes first, then run `hearth cluster finish-upgrade`";
 /// Odd lines that are told of one answer.
 const ODD_SHOWN: usize = 10_000;
 /// Longer than a step takes for a whole district.
@@ -29,14 +27,11 @@ pub(super) async fn step(
 ) -> Result<StepPayoutResponse, Status> {
     request.actor = acting(&request.actor);
     catch_up(api).await?;
-    let is_upgraded = api.replica.machine().read().level() >= Level::BENEFITS;
-    if !is_upgraded && !request.seen.is_empty() {
-        return Err(Status::failed_precondition(NOT_UPGRADED));
-    }
     match request.action.as_str() {
         "answer" => answer(api, &request).await,
         "reconcile" => reconcile(api, &request).await,
         "confirm_restore" => confirm_restore(api, request).await,
+        "pay_anyway" | "paid_elsewhere" => listed_months::decide(api, &request).await,
         "canteen" => canteen(api, request).await,
         "propose" | "take_up" | "collect" | "write_off" | "drop" => {
             let step = recovery(api, request)?;
@@ -51,19 +46,14 @@ pub(super) async fn step(
             })
         }
         action => {
-            if is_upgraded && action == "close" {
+            if action == "close" {
                 bank_file::keep_before_close(api, &request).await?;
-            } else if is_upgraded
-                && matches!(action, "approve" | "seal")
+            } else if matches!(action, "approve" | "seal")
                 && let Some(response) = bank_file::approve_or_seal(api, &request).await?
             {
                 return Ok(response);
             }
-            let step = read(request)?;
-            if step.needs_extension() && !is_upgraded {
-                return Err(Status::failed_precondition(NOT_UPGRADED));
-            }
-            take(api, step).await.map(|done| message(&done))
+            take(api, read(request)?).await.map(|done| message(&done))
         }
     }
 }
@@ -74,7 +64,16 @@ pub(super) async fn catch_up(api: &SubsidiesApi) -> Result<(), Status> {
     reached.map(drop).map_err(|error| authorization::status::from_raft(&error))
 }
 
-fn month(text: &str) -> Result<Month, Status> {
+pub(super) fn require_level(api: &SubsidiesApi, level: Level) -> Result<(), Status> {
+    if api.replica.machine().read().level() < level {
+        return Err(Status::failed_precondition(
+            "upgrade all nodes first, then run `hearth cluster finish-upgrade`",
+        ));
+    }
+    Ok(())
+}
+
+pub(super) fn month(text: &str) -> Result<Month, Status> {
     crate::claims::parse_month(text, |text| text.parse().ok())
 }
 
@@ -202,7 +201,7 @@ fn read(request: StepPayoutRequest) -> Result<PayoutStep, Status> {
         other => {
             return Err(Status::invalid_argument(format!(
                 "{other:?}: payouts know fund, draft, withdraw, approve, cancel, seal, send, answer, vouch, \
-                 reconcile, close, hold, release, give_back, payee, canteen and confirm_restore"
+                 reconcile, close, hold, release, give_back, pay_anyway, paid_elsewhere, payee, canteen and confirm_restore"
             )));
         }
     })
@@ -259,10 +258,17 @@ async fn reconcile(
     api: &SubsidiesApi,
     request: &StepPayoutRequest,
 ) -> Result<StepPayoutResponse, Status> {
-    let (release, statement) = (
-        lines(api, request, &request.release, &request.release_file).await?,
-        lines(api, request, &request.statement, &request.statement_file).await?,
-    );
+    let naming = |file: &str, status: Status| match status.code() {
+        tonic::Code::InvalidArgument => Status::invalid_argument(format!(
+            "cannot reconcile with the {file}: {}",
+            status.message()
+        )),
+        _ => status,
+    };
+    let release = lines(api, request, &request.release, &request.release_file).await;
+    let release = release.map_err(|it| naming("finance office's release", it))?;
+    let statement = lines(api, request, &request.statement, &request.statement_file).await;
+    let statement = statement.map_err(|it| naming("bank's statement", it))?;
     let batch = request.batch_id.clone();
     let step = {
         let payouts = api.replica.machine().read().subsidies().payouts.clone();

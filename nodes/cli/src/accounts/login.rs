@@ -65,6 +65,11 @@ pub(crate) async fn run(args: LoginArgs) -> anyhow::Result<()> {
         }
     }
     let myself = signed_in?;
+    if myself.must_change_password {
+        eprintln!(
+            "this password only allows choosing another: run `hearth account password`, then sign in again"
+        );
+    }
     if myself.roles.is_empty() {
         println!("signed in as {}, with no role in effect", myself.name);
         return Ok(());
@@ -85,7 +90,8 @@ pub(crate) async fn sign_in(
         Client::by(&Login::new(Some(authority.as_bytes()), &token)?, &client.addresses())?;
     let myself = myself(&signed_in).await?;
     // Asking without the right would leave a refusal in the audit log.
-    let may_look = myself.rights.iter().any(|right| right == "look");
+    let may_look =
+        !myself.must_change_password && myself.rights.iter().any(|right| right == "look");
     let members = if may_look { signed_in.members().await.unwrap_or_default() } else { Vec::new() };
     // The site's certificate may lack the members' addresses; the cluster's own has them.
     if may_look && let Ok(keys) = keys_of(&signed_in, false).await {
@@ -101,6 +107,16 @@ pub(crate) async fn sign_in(
     addresses.retain(|address| seen.insert(address.clone()));
     Kept { addresses, name, token, authority }.write(file)?;
     Ok(myself)
+}
+
+/// Changes the password of the sign-in that is kept in a file, which ends that sign-in.
+pub(crate) async fn set_password(file: &Path, password: &str) -> anyhow::Result<()> {
+    let kept = Kept::read(file)?.context("nobody is signed in")?;
+    let client = Client::by(&kept.login()?, &kept.addresses.join(","))?;
+    let (action, password) = ("password".to_owned(), password.to_owned());
+    let request = StepAccountRequest { action, password, ..StepAccountRequest::default() };
+    rpc!(client, access_client.step_account(request)).await?;
+    Ok(())
 }
 
 pub(super) async fn myself(client: &Client) -> anyhow::Result<Myself> {

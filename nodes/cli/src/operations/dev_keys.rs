@@ -54,23 +54,36 @@ impl DevKeys {
     ) -> anyhow::Result<PathBuf> {
         let file = dir.join("login.toml");
         let begun = Instant::now();
-        let read = |home: &&Path| std::fs::read_to_string(home.join(FIRST_PASSWORD)).ok();
-        let password = loop {
-            if let Some(password) = homes.iter().find_map(read) {
-                break password;
+        let files: Vec<_> = homes.iter().map(|home| home.join(FIRST_PASSWORD)).collect();
+        let read = |file: &PathBuf| Some((file.clone(), std::fs::read_to_string(file).ok()?));
+        let (password_file, password) = loop {
+            if let Some(found) = files.iter().find_map(read) {
+                break found;
             }
             anyhow::ensure!(begun.elapsed() < OWNER_WITHIN, "there is no first password");
             tokio::time::sleep(Duration::from_millis(50)).await;
         };
         let authority = self.authority.certificates_pem();
         let client = Client::by(&Login::new(Some(authority.as_bytes()), "")?, addresses)?;
-        let (name, password) = (OWNER.to_owned(), password.trim().to_owned());
-        let request = SignInRequest { name, password, ..SignInRequest::default() };
-        match login::sign_in((&client, authority), request, &file).await {
+        let sign_in = async |password: &str| {
+            let (name, password) = (OWNER.to_owned(), password.trim().to_owned());
+            let request = SignInRequest { name, password, ..SignInRequest::default() };
+            login::sign_in((&client, authority.clone()), request, &file).await
+        };
+        match sign_in(&password).await {
             Err(error) if file.exists() => {
                 eprintln!("warning: the first password fails ({error}): use hearth login");
             }
-            outcome => drop(outcome?),
+            Err(error) => return Err(error),
+            // The cluster's first password only allows choosing another, which takes its place in the file.
+            Ok(myself) if myself.must_change_password => {
+                let password = config::data_dir::new_first_password()?;
+                login::set_password(&file, &password).await?;
+                std::fs::remove_file(&password_file)?;
+                config::data_dir::write_first_password(&password_file, &password)?;
+                sign_in(&password).await?;
+            }
+            Ok(_) => {}
         }
         Ok(file)
     }

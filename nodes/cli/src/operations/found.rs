@@ -15,7 +15,7 @@ use config::{
 };
 use proto::hearth::JoinRequest;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::os::unix::fs::{MetadataExt as _, chown};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, chown};
 use std::path::{Path, PathBuf};
 use tls::{Authority, Fingerprint, Mode, Trust, Way};
 
@@ -52,13 +52,13 @@ pub(crate) struct JoinArgs {
 struct Place {
     /// An address or name by which the other machines and clients reach this one
     address: String,
-    /// Where this node keeps its data, and without --config its configuration and keys too
+    /// Where this node keeps its data, and without --config its configuration too
     #[arg(long, default_value = ".data/node")]
     dir: PathBuf,
     /// The first of four ports: gRPC, Flight SQL, between nodes, HTTP
     #[arg(long, default_value_t = 7400)]
     port: u16,
-    /// The configuration file to write. The keys, cluster.pem, are written beside it.
+    /// The configuration file to write. The keys, cluster.pem, go beside it, or to DIR.keys if that would be among the data.
     #[arg(long)]
     config: Option<PathBuf>,
     /// Only writes the files and prints the next steps, so that a service manager starts the node
@@ -137,12 +137,30 @@ impl Place {
         Listen { grpc: at(0), flight: at(1), raft: at(2), http: at(3) }
     }
 
+    /// Where the keys go: never among the data that they encrypt. Keys of an earlier node stay, for its backups.
+    fn key_folder(&self) -> std::io::Result<PathBuf> {
+        let dir = self.dir.canonicalize()?;
+        if let Some(file) = &self.config {
+            let folder = std::path::absolute(file)?.with_file_name("");
+            if !folder.canonicalize()?.starts_with(&dir) {
+                return Ok(folder);
+            }
+        }
+        let (mut folder, mut number) = (dir.with_added_extension("keys"), 1);
+        while folder.join(CLUSTER_FILE).exists() {
+            number += 1;
+            folder = dir.with_added_extension(format!("keys-{number}"));
+        }
+        Ok(folder)
+    }
+
     /// Writes what the node is started with, now and later.
     fn write(
         &self,
         node: (u64, &str, &str),
         members: Vec<Member>,
         keys: &Authority,
+        key_folder: &Path,
     ) -> anyhow::Result<PathBuf> {
         let dir = self.dir.canonicalize()?;
         let (id, group, cluster_id) = node;
@@ -150,7 +168,7 @@ impl Place {
             Some(file) => std::path::absolute(file)?,
             None => dir.join(CONFIG_FILE),
         };
-        let key_file = file.with_file_name(CLUSTER_FILE);
+        let key_file = key_folder.join(CLUSTER_FILE);
         keys.write(&key_file)?;
         let config = Config {
             node: Node {
@@ -171,7 +189,7 @@ impl Place {
                 tls: Mode::On,
                 sign_in: true,
                 seal: true,
-                cluster_file: self.config.as_ref().map(|_| key_file.clone()),
+                cluster_file: Some(key_file.clone()),
                 names: vec![self.address.clone()],
                 ..Security::default()
             },
@@ -191,7 +209,8 @@ impl Place {
         // Root may set up a node for the service's user, who owns the data folder.
         if self.no_start && rustix::process::geteuid().is_root() {
             let owner = dir.metadata()?;
-            for file in [&file, &key_file] {
+            let own_folder = Some(key_folder).filter(|it| file.parent() != Some(*it));
+            for file in [file.as_path(), &key_file].into_iter().chain(own_folder) {
                 chown(file, Some(owner.uid()), Some(owner.gid()))?;
             }
         }
@@ -207,6 +226,19 @@ impl Place {
         println!("  start it       systemctl enable --now hearth");
         println!("  or by hand     hearth serve --config {}", config.display());
         None
+    }
+
+    /// Makes the folders of a new node, and returns that of its keys.
+    fn prepare(&self) -> anyhow::Result<PathBuf> {
+        self.refuse_known()?;
+        let folder = self.key_folder()?;
+        let made = std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder);
+        made.map_err(|error| format!("{}: {error}", folder.display()))
+            .and_then(|()| writable(&folder))
+            .map_err(|why| {
+                Failure::refused(format!("{why}; name another place for the keys with --config"))
+            })?;
+        Ok(folder)
     }
 
     fn refuse_known(&self) -> Result<(), Failure> {
@@ -241,28 +273,23 @@ impl Place {
 
 pub(crate) fn new(args: NewArgs) -> anyhow::Result<Option<Serve>> {
     let NewArgs { place, cluster_id, group } = args;
-    place.refuse_known()?;
+    let key_folder = place.prepare()?;
     let own = place.member(1)?;
     let keys = Authority::create(&cluster_id)?;
     let line = Line::of_login(&keys, &own.grpc);
-    let file = place.write((1, &group, &cluster_id), vec![own], &keys)?;
+    let file = place.write((1, &group, &cluster_id), vec![own], &keys, &key_folder)?;
     config::data_dir::allow_founding(&place.dir)?;
-    let password = file.canonicalize()?.with_file_name(FIRST_PASSWORD);
-    if password != place.dir.canonicalize()?.join(FIRST_PASSWORD) {
-        // One of an earlier cluster.
-        drop(std::fs::remove_file(&password));
-        config::data_dir::write_first_password(
-            &password,
-            &config::data_dir::new_first_password()?,
-        )?;
-        let owner = file.metadata()?;
-        chown(&password, Some(owner.uid()), Some(owner.gid()))?;
-    }
+    let password = key_folder.canonicalize()?.join(FIRST_PASSWORD);
+    // One of an earlier cluster.
+    drop(std::fs::remove_file(&password));
+    config::data_dir::write_first_password(&password, &config::data_dir::new_first_password()?)?;
+    let owner = file.metadata()?;
+    chown(&password, Some(owner.uid()), Some(owner.gid()))?;
     let node = place.start(file, true);
     if node.is_none() {
         println!("  sign in        hearth login {line} --name {OWNER}");
         println!("  the password   {}, once the node runs", password.display());
-        println!("  change it      hearth account password");
+        println!("  change it      hearth account password, then sign in again");
         println!("  more machines  hearth account invite");
     }
     Ok(node)
@@ -271,7 +298,7 @@ pub(crate) fn new(args: NewArgs) -> anyhow::Result<Option<Serve>> {
 pub(crate) async fn join(args: JoinArgs) -> anyhow::Result<Option<Serve>> {
     let JoinArgs { line, place } = args;
     let line = Line::parse(&line)?;
-    place.refuse_known()?;
+    let key_folder = place.prepare()?;
     let own = place.member(0)?;
     let request = JoinRequest {
         secret: line.secret.clone(),
@@ -299,7 +326,7 @@ pub(crate) async fn join(args: JoinArgs) -> anyhow::Result<Option<Serve>> {
     // The answer can list the members from just before this one was added.
     let members = members.filter(|member| member.id != joined.id).chain([place.member(joined.id)?]);
     let node = (joined.id, joined.group.as_str(), joined.cluster_id.as_str());
-    let file = place.write(node, members.collect(), &keys)?;
+    let file = place.write(node, members.collect(), &keys, &key_folder)?;
     mark(&place.dir)?;
     println!(
         "this machine is node {} of {:?}; it receives everything, and votes then",

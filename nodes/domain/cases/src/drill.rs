@@ -7,7 +7,7 @@ use schema::{At, Refusal, Severity};
 const DRILL: &str = "drill";
 
 /// A model of that name would have a version.
-pub(crate) fn is_drill(alert: &Alert) -> bool {
+pub fn is_drill(alert: &Alert) -> bool {
     alert.model == DRILL && alert.version.is_empty()
 }
 

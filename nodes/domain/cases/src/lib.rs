@@ -67,7 +67,7 @@ pub use check_in::{
 pub use consent::{OFFICIAL, hears_the_minimum};
 pub use deadlines::awaited;
 pub use doubt::{doubt_in, doubt_of, with_doubt};
-pub use drill::raise_drill;
+pub use drill::{is_drill, raise_drill};
 pub use erasure::erase;
 pub use evacuation::{Evacuation, EvacuationStep, Evacuations, Mark, Whereabouts};
 pub use handover::{Handover, Handovers, release_case};

@@ -4,7 +4,9 @@ use crate::Writer;
 use crate::feeds::Standing;
 use crate::forgotten::check_reason;
 use imbl::{OrdMap, OrdSet};
-use schema::personal::{DEVICE_TEXTS, Erasure, Fate, Link, RULES, mentions};
+use schema::personal::{
+    DEVICE_TEXTS, ERASED, Erasure, Fate, Link, RULES, mentioning_texts, mentions,
+};
 use schema::table::{Cell, Mode, Table};
 use schema::{Refusal, civil, is_entity_key};
 use serde::{Deserialize, Serialize};
@@ -139,6 +141,30 @@ impl Writer<'_> {
             self.replace_device(table, &before, &device)?;
         }
         Some(())
+    }
+
+    /// Blanks the texts of other people's rows that name a person. The warehouse does the same by itself.
+    pub fn blank_mentions(&mut self, person: &str) {
+        let rows = &mut self.registers.rows;
+        let is_named = |text: &[u8]| str::from_utf8(text).is_ok_and(|it| mentions(it, person));
+        for (name, columns) in mentioning_texts() {
+            let Some((table, shelf)) = civil::table(name).zip(rows.shelf(name)) else { continue };
+            let places: Vec<usize> = columns.iter().filter_map(|it| table.position(it)).collect();
+            let found = shelf.rows().filter(|row| {
+                places.iter().any(|at| shelf.cells(row).text_at(*at).is_some_and(is_named))
+            });
+            let found: Vec<Vec<Cell>> = found.filter_map(|row| shelf.decode(row)).collect();
+            for mut row in found {
+                for &at in &places {
+                    if row[at].as_text().is_some_and(|text| mentions(text, person)) {
+                        row[at] = Cell::text(ERASED);
+                    }
+                }
+                if let Ok(key) = table.key_of(&row) {
+                    drop(rows.put(table, &row, &key, None));
+                }
+            }
+        }
     }
 
     /// Empties the free texts of devices, with the values that other feeds gave and those that an undo would restore.

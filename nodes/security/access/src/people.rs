@@ -24,6 +24,16 @@ impl Access {
         self.extension.feeds.get(name).map_or(&[], Vec::as_slice)
     }
 
+    /// Whether an account of this name was removed.
+    pub fn is_removed(&self, name: &str) -> bool {
+        self.gone.contains(name)
+    }
+
+    /// Lets an account's password open only a session in which its holder chooses another.
+    pub fn make_password_temporary(&mut self, name: &str) -> Result<(), Refusal> {
+        self.change(name, |it| it.password.iter_mut().for_each(|it| it.is_temporary = true))
+    }
+
     pub(crate) fn set_feeds(&mut self, name: &str, feeds: &[String]) -> Result<Done, Refusal> {
         self.known(name)?;
         self.extension.feeds.insert(name.to_owned(), feeds.to_vec());

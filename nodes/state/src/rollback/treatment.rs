@@ -49,6 +49,7 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::Restrict { lift: false, .. }
         | C::NoteSeen(_)
         | C::StepVault(VaultStep::Create(_))
+        | C::Found(_)
         | C::AgreeOn(_) => CarriedOver,
         C::Restrict { lift: true, .. } => Undone("lifted restrictions"),
         C::StepRetention { step, .. } => match **step {
@@ -75,9 +76,12 @@ pub(super) fn of(command: &Command) -> Treatment {
             | CityStep::RecordProblem { .. } => Upkeep,
         },
         C::IngestEvents { .. } | C::IngestSamples { .. } => Undone("events"),
-        C::UpsertRows { .. } | C::TellRows { .. } => ROWS,
+        C::UpsertRows { .. } | C::LoadRows { .. } | C::TellRows { .. } => ROWS,
         C::StepImport(step) => match **step {
-            ImportStep::Begin { .. } | ImportStep::Write { .. } | ImportStep::Undo { .. } => ROWS,
+            ImportStep::Begin { .. }
+            | ImportStep::Write { .. }
+            | ImportStep::Undo { .. }
+            | ImportStep::UndoIdentities { .. } => ROWS,
         },
         C::SetSender { .. } => Narrowed("changes of sources"),
         C::StepVault(VaultStep::Rewrap(_) | VaultStep::Set { .. }) => {
@@ -224,6 +228,7 @@ fn of_payout(step: &PayoutStep) -> Treatment {
         P::Draft { .. }
         | P::Withdraw { .. }
         | P::WithdrawUnder { .. }
+        | P::DecideListed(_)
         | P::Approve { .. }
         | P::ApproveReviewed { .. }
         | P::Cancel { .. } => Undone("steps of unsealed batches"),
@@ -238,7 +243,7 @@ fn of_payout(step: &PayoutStep) -> Treatment {
             | RecoveryStep::WriteOff { .. }
             | RecoveryStep::Drop { .. },
         ) => Undone("steps of recoveries, repayments included"),
-        P::Check { .. } => Upkeep,
+        P::Check { .. } | P::NoteReview { .. } => Upkeep,
     }
 }
 

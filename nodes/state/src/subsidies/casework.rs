@@ -19,6 +19,7 @@ pub fn files(subsidies: &Subsidies) -> impl Iterator<Item = [u8; 32]> {
         .iter()
         .copied()
         .chain(subsidies.payouts.extension.files().map(|it| it.blob))
+        .chain(subsidies.payouts.waiting.files().map(|it| it.blob))
         .chain(
             subsidies
                 .payouts

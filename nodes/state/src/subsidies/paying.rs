@@ -35,8 +35,15 @@ pub(super) fn step(state: &mut State, at: At, step: PayoutStep) -> Result<Done, 
     let held = is_held.then(|| subsidies.payouts.extension.clone());
     let frees_nothing = matches!(
         step,
-        PayoutStep::ApproveReviewed { .. } | PayoutStep::SealFile { .. } | PayoutStep::Send { .. }
+        PayoutStep::ApproveReviewed { .. }
+            | PayoutStep::SealFile { .. }
+            | PayoutStep::Send { .. }
+            | PayoutStep::NoteReview { .. }
     );
+    let changed = match &step {
+        PayoutStep::DecideListed(listed) => Some(listed.resident.clone()),
+        _ => owed.first().map(|due| due.resident.clone()),
+    };
     let done = subsidies.payouts.step(at, step, &mut owed.iter().cloned(), &mut state.changes)?;
     if let Some(held) = held {
         let extension = &mut subsidies.payouts.extension;
@@ -44,8 +51,8 @@ pub(super) fn step(state: &mut State, at: At, step: PayoutStep) -> Result<Done, 
         extension.sealed.extend(held.sealed.relative_complement(extension.sealed.clone()));
     }
     subsidies.pending.overflow.take_if(|_| !frees_nothing);
-    if let Some(due) = owed.first() {
-        subsidies.pending.mark(&due.resident, &subsidies.claims, &state.registers.rows);
+    if let Some(resident) = changed {
+        subsidies.pending.mark(&resident, &subsidies.claims, &state.registers.rows);
     }
     Ok(done)
 }

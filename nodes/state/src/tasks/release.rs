@@ -27,7 +27,14 @@ pub(crate) fn step_access(state: &mut State, at: At, step: &AccessStep) -> Reply
             | AccessStep::Agree(..)
     );
     let before = (may_shut_out && state.level >= Level::DEVICES).then(|| state.access.clone());
-    let reply = state.access.step(at, step, &mut state.changes).into();
+    let mut done = state.access.step(at, step, &mut state.changes);
+    // The first password lies in a file.
+    if let AccessStep::Found(_, owner, ..) = step
+        && state.level >= Level::V2
+    {
+        done = done.and_then(|done| state.access.make_password_temporary(owner).map(|()| done));
+    }
+    let reply = done.into();
     let Some(before) = before else { return reply };
     state.desk.tasks.review.begun_on = 0;
     let lost = state.cases.alerts.iter().filter(|case| {

@@ -163,7 +163,6 @@ pub(crate) async fn lose_disk(cluster: &Cluster, place: u64) {
     node.kill();
     std::fs::remove_dir_all(node.data()).unwrap();
     std::fs::create_dir(node.data()).unwrap();
-    crate::secure::put_keys_back(node);
     refuse(node, "an empty disk").await;
     node.start();
     let new = follows(node).await;

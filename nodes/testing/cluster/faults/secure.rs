@@ -5,7 +5,6 @@ use crate::process::Process;
 use client::Client;
 use client::login::{Kept, Login};
 use config::Config;
-use config::data_dir::CLUSTER_FILE;
 use launcher::Running;
 use std::path::Path;
 use std::process::Command;
@@ -31,7 +30,7 @@ async fn until(node: &Process, mut holds: impl AsyncFnMut() -> bool) {
 }
 
 /// Leaves the nodes stopped and returns the owner's sign-in. Each keeps the configuration that the
-/// command wrote, but for the suite's `[raft]` and `[limits]`, and has a copy of its keys off its disk.
+/// command wrote, but for the suite's `[raft]` and `[limits]`, and has its keys off its disk.
 pub(crate) async fn set_up(nodes: &[Process]) -> Login {
     let first = &nodes[0];
     let mut running = vec![run(first, &["new"])];
@@ -41,12 +40,17 @@ pub(crate) async fn set_up(nodes: &[Process]) -> Login {
     let lines: Vec<_> =
         log.split_whitespace().filter(|word| word.starts_with("hearth1.")).collect();
     let file = first.home.join("login.toml");
-    let mut sign_in = Command::new(launcher::program());
-    sign_in
-        .args(["login", lines[0], "--name", config::data_dir::OWNER, "--password-file"])
-        .arg(&password);
-    let output = sign_in.env("HEARTH_LOGIN", &file).output().unwrap();
-    assert!(output.status.success(), "{output:?}");
+    let own = first.home.join("password");
+    std::fs::write(&own, "seven grey herons stand still").unwrap();
+    let sign_in = ["login", lines[0], "--name", config::data_dir::OWNER];
+    let change = ["account", "password"];
+    for (words, password) in [(&sign_in[..], &password), (&change[..], &own), (&sign_in[..], &own)]
+    {
+        let mut command = Command::new(launcher::program());
+        command.args(words).arg("--password-file").arg(password).env("HEARTH_LOGIN", &file);
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
     let login = Kept::read(&file).unwrap().unwrap().login().unwrap();
     for node in &nodes[1..] {
         running.push(run(node, &["join", lines[1]]));
@@ -64,15 +68,6 @@ pub(crate) async fn set_up(nodes: &[Process]) -> Login {
         let Config { raft, limits, .. } = config_of(&node.home);
         let config = Config { limits, raft, ..config_of(&node.data()) };
         std::fs::write(node.home.join("node.toml"), toml::to_string(&config).unwrap()).unwrap();
-        std::fs::copy(node.data().join(CLUSTER_FILE), node.home.join(CLUSTER_FILE)).unwrap();
     }
     login
-}
-
-/// Puts the copy of the keys on a new disk, if the cluster has keys.
-pub(crate) fn put_keys_back(node: &Process) {
-    let copy = node.home.join(CLUSTER_FILE);
-    if copy.exists() {
-        std::fs::copy(copy, node.data().join(CLUSTER_FILE)).unwrap();
-    }
 }

@@ -153,6 +153,14 @@ fn erase_versions(
          AND {emptied}; \
          DELETE FROM {HISTORY} WHERE {emptied}"
     ))?;
+    for (table, columns) in schema::personal::mentioning_texts() {
+        for &column in columns {
+            let (key, names) =
+                (schema::sql::literal(&subject.key), mentions_sql(&text(column), &subject.key));
+            let condition = format!("register = '{table}' AND contains(cells, {key}) AND {names}");
+            empty_in_history(connection, &[column], &condition)?;
+        }
+    }
     let cases = format!("register IN ('alert', 'case_row') AND {mention}");
     empty_in_history(connection, &CASE_TEXTS, &cases)
 }

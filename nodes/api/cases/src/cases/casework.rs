@@ -67,6 +67,13 @@ pub(super) async fn set_roster(api: &Api, request: SetRosterRequest) -> Result<R
     let actor = acting(&request.actor);
     check_actor(&actor)?;
     let roster: cases::Roster = parse("roster", &request.toml)?;
+    let removed = removed_from(&api.replica.machine().read(), &roster);
+    if !removed.is_empty() {
+        let names = removed.join(", ");
+        return Err(Status::invalid_argument(format!(
+            "the account of {names} was removed: take them off the roster"
+        )));
+    }
     let command = Command::SetRoster { roster: Box::new(roster.clone()), actor };
     propose(api, &command).await?;
     roster_message(&api.replica.machine().read(), &roster)
@@ -154,6 +161,13 @@ fn linkage_message(linkage: &cases::Linkage) -> Result<Linkage, Status> {
     Ok(Linkage { version: linkage.version, toml, json, ..Linkage::default() })
 }
 
+fn removed_from(state: &state::State, roster: &cases::Roster) -> Vec<String> {
+    let people = roster.shifts.iter().flat_map(|it| it.people.iter().chain(&it.substitutes));
+    let removed: std::collections::BTreeSet<_> =
+        people.filter(|it| state.access().is_removed(it)).collect();
+    removed.into_iter().cloned().collect()
+}
+
 fn roster_message(state: &state::State, roster: &cases::Roster) -> Result<Roster, Status> {
     let (toml, json) = texts(roster)?;
     Ok(Roster {
@@ -162,6 +176,7 @@ fn roster_message(state: &state::State, roster: &cases::Roster) -> Result<Roster
         version: roster.version,
         toml,
         json,
+        removed: removed_from(state, roster),
         on_duty: state.cases().on_duty(roster, state.clock_us()),
     })
 }

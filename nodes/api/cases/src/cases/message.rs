@@ -25,7 +25,11 @@ pub fn alert_message(state: &state::State, caller: &Caller, alert: &cases::Alert
     bare.outcome.clear();
     bare.reference.clear();
     let followed_by = alert.followed_by().to_owned();
-    hearth::Alert { restricted_us, followed_by, ..whole_message(state, &bare) }
+    let mut message = hearth::Alert { restricted_us, followed_by, ..whole_message(state, &bare) };
+    if !authorization::technician::is_their_case(state, alert) {
+        message.possible.clear();
+    }
+    message
 }
 
 /// What the outcome asks staff to record, until that is done for one of the people.

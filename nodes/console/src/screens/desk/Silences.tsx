@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { useSearchParams } from "wouter";
 import { rpc, type Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
-import { actor, can, staffName } from "../../api/session";
+import { actor, can, session, staffName } from "../../api/session";
 import { labels, t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
 import { dateTime, duration, number } from "../../ui/format";
@@ -30,8 +30,8 @@ const ALL_KINDS = t("险情以外的预警", "All but danger");
 
 function SilenceForm({ scope, place }: { scope: string; place: string }): ReactNode {
   const draft = useDraft(`silence.${place}`, {
-    scope,
-    key: place,
+    scope: session.me.is_technician ? "device" : scope,
+    key: session.me.is_technician && scope !== "device" ? "" : place,
     dwelling: "",
     building: "",
     address: "",
@@ -70,7 +70,7 @@ function SilenceForm({ scope, place }: { scope: string; place: string }): ReactN
       onSubmit={begin}
     >
       <div className="form form-inline align-items-start">
-        <Field name="scope" label={t("范围", "Scope")} options={Object.entries(SCOPES)} />
+        <Field name="scope" label={t("范围", "Scope")} options={session.me.is_technician ? [["device", SCOPES.device]] : Object.entries(SCOPES)} />
         {isHome && can("see_people") && <PersonPicker label={t("按居民查找", "Find by resident")} onPick={pick} />}
         <Field
           name="key"

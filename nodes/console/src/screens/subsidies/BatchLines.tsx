@@ -19,6 +19,7 @@ type Batch = Api["PayoutBatch"];
 type Line = Api["PayoutLine"];
 
 const PAGE = 100;
+const LISTED = "listed_as_paid";
 
 const isOpen = ({ state }: Batch): boolean => ["drafted", "approved"].includes(state);
 
@@ -111,7 +112,47 @@ function Totals({ batch, totals, lacksAccounts }: { batch: Batch; totals: Api["B
           <WithdrawAll batch={batch} mark={filter.mark} />
         )}
       </div>
+      {isOpen(batch) && totals.some(({ name }) => name === LISTED) && (
+        <div className="alert alert-warning actions m-0 py-2">
+          {t(
+            "名单显示已发放的月份，决定之前不会列入银行文件。",
+            "Months that a list has paid stay out of the bank's file until somebody decides.",
+          )}
+          <DecideListed batch={batch} />
+        </div>
+      )}
     </>
+  );
+}
+
+/** Decides about a month that a list has paid, or without `line` about all of them. */
+function DecideListed({ batch: { batch_id }, line }: { batch: Batch; line?: Line }): ReactNode {
+  const only = line && { resident: line.resident, policy_id: line.policy_id, month: line.month };
+  return (
+    <FormButton
+      size="sm"
+      title={line ? t("决定", "Decide") : t("一并决定", "Decide all")}
+      name={`listed.${batch_id}.${Object.values(only ?? {}).join(".")}`}
+      initial={{ action: "", reason: "" }}
+      onSubmit={({ action, reason }) => stepPayout({ action, batch_id, reason, ...only })}
+      done={t("已决定", "Decided")}
+    >
+      <p className="fw-semibold m-0">
+        {line
+          ? `${line.name_mask || line.payee} · ${line.month} · ${yuan(line.fen)}`
+          : t("本批次中名单显示已发放的全部明细", "All lines of this batch that a list has paid")}
+      </p>
+      <Field
+        name="action"
+        label={t("如何处理", "Decision")}
+        options={[
+          ["paid_elsewhere", t("已另行发放：名单金额计为已发", "Paid elsewhere: the list's amount counts as paid")],
+          ["pay_anyway", t("仍然发放：名单有误", "Pay anyway: the list is wrong")],
+        ]}
+        required
+      />
+      <Field name="reason" label={REASON} required />
+    </FormButton>
   );
 }
 
@@ -204,7 +245,12 @@ function Lines({ batch, lines }: { batch: Batch; lines: Line[] }): ReactNode {
           { title: t("异常与变化", "Exceptions and changes"), cell: marks },
           isOpen(batch) && {
             title: t("操作", "Action"),
-            cell: (line) => line.line > 0 && <Withdraw batch={batch} line={line} />,
+            cell: (line) => (
+              <div className="actions">
+                {line.exceptions.includes(LISTED) && <DecideListed batch={batch} line={line} />}
+                {line.line > 0 && <Withdraw batch={batch} line={line} />}
+              </div>
+            ),
           },
         ]}
         empty={

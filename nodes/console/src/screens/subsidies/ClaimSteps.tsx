@@ -275,7 +275,7 @@ export function ClaimSteps({
       <p className="fw-semibold m-0">
         {claim.name_mask} · {claim.name}
       </p>
-      {step.sends.action === "grant" && <ClaimCost claim={claim} />}
+      {step.sends.action === "grant" && <ClaimCost policyId={claim.policy_id} months={details.if_granted} />}
       {step.help && <p className="subsidies-text m-0">{step.help}</p>}
       {step.fields}
       {step.reason !== null && <Field name="reason" label={step.reason ?? REASON} rows={2} required />}

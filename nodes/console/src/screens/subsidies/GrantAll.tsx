@@ -67,20 +67,9 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
   const title = isTrial ? t("试算结果（尚未办理）", "Trial: nothing has changed") : t("办理结果", "Result");
   const [month, owed] = [yuan(run.monthFen), yuan(run.owedFen)];
   const total = t(`本月 ${month}，连同补发共 ${owed}。`, `${month} this month, and ${owed} with arrears.`);
-  const who = ({ resident, claim_id }: Api["GrantOutcome"], at: number): ReactNode => {
-    if (claim_id && !isTrial)
-      return (
-        <Link to={claimPath(claim_id)}>
-          {t("打开申请", "Application")} {at + 1}
-        </Link>
-      );
-    return resident ? (
-      <Link to={personPath(resident)}>
-        {t("查看居民", "Resident")} {at + 1}
-      </Link>
-    ) : (
-      NONE
-    );
+  const who = ({ resident, claim_id, name_mask }: Api["GrantOutcome"]): ReactNode => {
+    if (claim_id && !isTrial) return <Link to={claimPath(claim_id)}>{name_mask || t("打开申请", "Application")}</Link>;
+    return resident ? <Link to={personPath(resident)}>{name_mask || t("查看居民", "Resident")}</Link> : NONE;
   };
   return (
     <Panel title={run.isComplete ? title : title + t("（未完）", " (incomplete)")}>

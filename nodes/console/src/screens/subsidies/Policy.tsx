@@ -16,22 +16,10 @@ import { countOf, isMatching, policyPath, useTexts } from "./Policies";
 import { refuse, say } from "./sentences";
 import { Settings } from "./Settings";
 import { Trial } from "./Trial";
-import { NONE, paysLabel, REASON, stageLabel, stateTone, textLabel } from "./words";
+import { formulaOf, NONE, paysLabel, REASON, stageLabel, stateTone, textLabel } from "./words";
 
 type PolicyText = Api["PolicyText"];
 type Clause = Api["PolicyClause"];
-
-/** Spells out a lookup such as `by 年龄: [80, 89, 50元], [90, 100元]`. */
-function formulaOf({ formula }: Clause): string {
-  const [, amount = "", condition] = /^(.*?)(?:, if (.*))?$/s.exec(formula) ?? [];
-  const [, fact, rows] = /^by (.*?): \[(.*)\]$/s.exec(amount) ?? [];
-  const lines = rows?.split("], [").map((row) => {
-    const cells = row.split(", ");
-    const from = /^\d/.test(row) ? t(`${cells[0]} 起`, `from ${cells[0]}`) : cells[0];
-    return `${fact} ${cells.length > 2 ? `${cells[0]}–${cells[1]}` : from}${t("：", ": ")}${cells.at(-1)}`;
-  });
-  return [condition && t(`当 ${condition} 时`, `if ${condition}`), ...(lines ?? [amount])].filter(Boolean).join("\n");
-}
 
 function Clauses({ clauses, inForce }: { clauses: Clause[]; inForce?: Clause[] }): ReactNode {
   const kinds: Record<string, string> = {

@@ -83,7 +83,7 @@ export const markLabel = labels({
   ...GROUNDS,
   not_due: t("已不应发放", "No longer due"),
   unsupported: t("政策不支持此金额", "Not supported by the policy"),
-  listed_as_paid: t("名单显示该月已发放", "A list says that this month is paid"),
+  listed_as_paid: t("名单显示该月已发放，待决定", "Listed as paid: waits for a decision"),
   list_differs: t("与名单所列金额不符", "A list states another amount"),
   above_ceiling: t("超过限额", "Above the ceiling"),
   challenged: t("有群众异议", "Challenged"),
@@ -95,6 +95,7 @@ export const markLabel = labels({
   account_closed: t("账户已销户", "Account closed"),
   other_holder: t("他人名下账户", "Somebody else's account"),
   shared_account: t("多人共用账号", "Shared account"),
+  paid_anyway: t("名单显示已发，仍然发放", "Paid although a list has it"),
   new: t("新增", "New"),
   raised: t("调增", "Raised"),
   lowered: t("调减", "Lowered"),
@@ -127,3 +128,15 @@ export const textLabel = labels({
 export const REASON = t("理由", "Reason");
 export const POLICY = t("补贴项目", "Policy");
 export const NONE = "—";
+
+/** Spells out a lookup such as `by 年龄: [80, 89, 50元], [90, 100元]`. */
+export function formulaOf({ formula }: { formula: string }): string {
+  const [, amount = "", condition] = /^(.*?)(?:, if (.*))?$/s.exec(formula) ?? [];
+  const [, fact, rows] = /^by (.*?): \[(.*)\]$/s.exec(amount) ?? [];
+  const lines = rows?.split("], [").map((row) => {
+    const cells = row.split(", ");
+    const from = /^\d/.test(row) ? t(`${cells[0]} 起`, `from ${cells[0]}`) : cells[0];
+    return `${fact} ${cells.length > 2 ? `${cells[0]}–${cells[1]}` : from}${t("：", ": ")}${cells.at(-1)}`;
+  });
+  return [condition && t(`当 ${condition} 时`, `if ${condition}`), ...(lines ?? [amount])].filter(Boolean).join("\n");
+}

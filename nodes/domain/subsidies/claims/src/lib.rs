@@ -40,7 +40,7 @@ pub use assessor::{
 pub use calendar::{Calendar, Deadline, Fault};
 pub use casework::{
     CaseStep, Challenge, Document, Dossier, Dossiers, Note, Posted, Progress, Proposal, Signature,
-    posting,
+    posting, with_grant,
 };
 pub use claim::{Act, Claim, Effect, Hold, Look, Objection, Rate, Rhythm, State};
 pub use deadlines::{Deadlines, Term};

@@ -1,7 +1,7 @@
 //! How a bank's answer is read: a table whose columns and words a mapping names.
 
 use crate::check::NAME_BYTES_MAX;
-use crate::csv::{Records, fen_of, yuan};
+use crate::csv::{fen_of, yuan};
 use crate::{BankLine, Word};
 use serde::{Deserialize, Serialize};
 
@@ -87,40 +87,25 @@ struct Columns {
 }
 
 impl AnswerForm {
-    /// What the bank says of the lines of a batch, as chunks of a step's size can be made of it.
-    pub fn read(&self, batch: &str, text: &str) -> Result<Vec<BankLine>, AnswerFault> {
-        self.read_rows(batch, self.rows(text))
-    }
-
-    /// The numbered rows of a text.
-    pub fn rows<'a>(
-        &self,
-        text: &'a str,
-    ) -> impl Iterator<Item = (usize, Option<Vec<String>>)> + use<'a> {
-        Records::new(text, self.separator)
-    }
-
-    /// [`Self::read`] of numbered rows; `None` is one whose quote does not end. A total must be that of all lines or of
-    /// the paid ones, so that a file which lost lines is noticed.
+    /// What the bank says of the lines of a batch, in rows with their line numbers. A total must be that of all lines
+    /// or of the paid ones, so that a file which lost lines is noticed.
     pub fn read_rows(
         &self,
         batch: &str,
-        mut rows: impl Iterator<Item = (usize, Option<Vec<String>>)>,
+        mut rows: impl Iterator<Item = (usize, Vec<String>)>,
     ) -> Result<Vec<BankLine>, AnswerFault> {
         let mut top: Vec<_> = rows.by_ref().take(TOP_LINES).collect();
-        let has = |cells: &Option<Vec<String>>, test: &dyn Fn(&str) -> bool| {
-            cells.iter().flatten().any(|it| test(it.trim()))
-        };
+        let has =
+            |cells: &[String], test: &dyn Fn(&str) -> bool| cells.iter().any(|it| test(it.trim()));
         let at = top.iter().position(|it| has(&it.1, &|cell| cell == self.reference));
         let (titles_line, titles) = at.map(|at| top.remove(at)).unwrap_or_default();
-        let columns = self.columns(&titles.unwrap_or_default())?;
+        let columns = self.columns(&titles)?;
         let (mut lines, mut totals, mut sums, prefix) =
             (Vec::new(), Vec::new(), [0_i64; 2], format!("{batch}-"));
         let mut count = 0_usize;
         for (line, cells) in top.into_iter().chain(rows) {
             let is_payment = has(&cells, &|cell| cell.starts_with(&prefix));
             let fault = |cause: String| AnswerFault::Line { line, cause };
-            let cells = cells.ok_or_else(|| fault("a quote does not end".to_owned()))?;
             // Such as signatures below the totals. Another batch's line has an amount.
             let amount = cells.get(columns.amount).and_then(|it| self.fen(it));
             let is_footer =

@@ -1,7 +1,4 @@
-//! Lines of CSV, written so that no program runs what stands in them, and read back.
-
-use std::iter::Peekable;
-use std::str::Chars;
+//! Lines of CSV, written so that no program runs what stands in them.
 
 pub(crate) fn push_row(
     out: &mut String,
@@ -43,74 +40,16 @@ pub fn fen_of(yuan: &str) -> Option<i64> {
     whole.parse::<i64>().ok()?.checked_mul(100)?.checked_add(part)
 }
 
-/// The records of a text. A cell in quotes may hold separators and ends of lines.
-pub(crate) struct Records<'a> {
-    rest: Peekable<Chars<'a>>,
-    separator: char,
-    /// The line on which the next record begins.
-    line: usize,
-}
-
-impl<'a> Records<'a> {
-    pub(crate) fn new(text: &'a str, separator: char) -> Self {
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        Self { rest: text.chars().peekable(), separator, line: 1 }
-    }
-
-    /// Between quotes, with doubled ones for a single one. `false` where the last is missing.
-    fn quoted(&mut self, cell: &mut String) -> bool {
-        while let Some(letter) = self.rest.next() {
-            if letter == '"' && self.rest.next_if_eq(&'"').is_none() {
-                return true;
-            }
-            self.line += usize::from(letter == '\n');
-            cell.push(letter);
-        }
-        false
-    }
-}
-
-impl Iterator for Records<'_> {
-    /// The line on which it begins, and its cells; `None` for them where a quote does not end.
-    type Item = (usize, Option<Vec<String>>);
-
-    fn next(&mut self) -> Option<Self::Item> {
-        self.rest.peek()?;
-        let (begins, mut cells, mut cell) = (self.line, Vec::new(), String::new());
-        while let Some(letter) = self.rest.next() {
-            match letter {
-                '"' if cell.is_empty() => {
-                    if !self.quoted(&mut cell) {
-                        return Some((begins, None));
-                    }
-                }
-                '\r' if self.rest.peek() == Some(&'\n') => {}
-                '\n' => break,
-                _ if letter == self.separator => cells.push(std::mem::take(&mut cell)),
-                _ => cell.push(letter),
-            }
-        }
-        self.line += 1;
-        cells.push(cell);
-        Some((begins, Some(cells)))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_reads_back_and_a_formula_is_text() {
+    fn cells_are_quoted_and_a_formula_is_text() {
         let cells = ["a", "b,c", "say \"it\"", "two\nlines", "", "=1+1"];
         let mut line = String::new();
         push_row(&mut line, cells.iter(), ',');
-        line.push_str("next");
-        let read: Vec<_> = Records::new(&line, ',').collect();
-        let mut expected = cells.map(str::to_owned).to_vec();
-        expected[5] = "'=1+1".to_owned();
-        assert_eq!(read, [(1, Some(expected)), (3, Some(vec!["next".to_owned()]))]);
-        assert_eq!(Records::new("a,\"b", ',').next(), Some((1, None)));
+        assert_eq!(line, "a,\"b,c\",\"say \"\"it\"\"\",\"two\nlines\",,'=1+1\r\n");
     }
 
     #[test]

@@ -41,6 +41,7 @@ mod seal;
 mod settle;
 mod step;
 mod tally;
+mod waiting;
 
 pub use accounts::{Account, Accounts};
 pub use answer_form::{AnswerFault, AnswerForm};
@@ -62,3 +63,4 @@ pub use restore::{RestoreConfirmation, RestoreHold, posting_counter};
 pub use returns::{Kept, RETURN_MONTHS};
 pub use step::{ANSWERS_MAX, Answered, BankLine, Done, Odd, PayoutStep, Reviewed};
 pub use tally::Tally;
+pub use waiting::{ListedChoice, ListedMonth, Waiting};

@@ -37,6 +37,8 @@ pub struct Payouts {
     pub extension: Extension,
     #[serde(skip)]
     pub restore_hold: Option<crate::RestoreHold>,
+    #[serde(skip)]
+    pub waiting: crate::Waiting,
 }
 
 /// How a payout stands.
@@ -114,6 +116,10 @@ impl Payouts {
             PayoutStep::SealFile { reviewed, file } => self.seal_file(to, reviewed, file),
             PayoutStep::NamePayee(payee) => self.name_payee(to, &payee),
             PayoutStep::ConfirmRestore(answers) => crate::restore::confirm(self, to, &answers),
+            PayoutStep::DecideListed(listed) => crate::waiting::decide(self, to, &listed),
+            PayoutStep::NoteReview { batch, reviewer, targets } => {
+                crate::waiting::note_review(self, batch, reviewer, targets)
+            }
         }
     }
 
@@ -284,6 +290,9 @@ impl Payouts {
         change(batch);
         batch.rows += 1;
         to.changes.append("payout_batch", batch_row(to.at, batch, actor, reason));
+        if !batch.is_open() {
+            self.waiting.forget_reviews(id);
+        }
         Ok(Done::Batch(Box::new(batch.clone())))
     }
 

@@ -129,6 +129,13 @@ pub enum PayoutStep {
         actor: String,
         reason: String,
     },
+    DecideListed(crate::ListedMonth),
+    /// Somebody was shown the payees and accounts whose digests are in `targets`.
+    NoteReview {
+        batch: String,
+        reviewer: String,
+        targets: StoredFile,
+    },
 }
 
 /// A batch as somebody saw it. The step is refused if it has changed since.

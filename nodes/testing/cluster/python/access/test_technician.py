@@ -4,7 +4,7 @@ import time
 
 import grpc
 import pytest
-from api_client import Api, load_district, sos
+from api_client import EAST, Api, load_district, sos
 from launcher import until
 from secure_cluster import secure_cluster
 
@@ -60,6 +60,44 @@ def test_a_technician_does_no_casework_unless_they_are_a_caseworker_too(api):
         with pytest.raises(grpc.RpcError, match="another role"):
             api.fitter(rpc, **request)
         both(rpc, **request)
+
+
+def test_a_technician_works_on_upkeep_and_single_devices_and_touches_no_danger(api):
+    api("Events/Append", events=[sos("d00"), sos("d00") | {"kind": "tamper", "event_id": "cover"}])
+    cases = {it.category: it.alert_id for it in api("Alerts/List").alerts if it.dwelling_id == "w00"}
+    silence = {"mode": "test", "for_s": 60, "reason": "repair", "kinds": ["sos"]}
+    wide = api.worker("Alerts/BeginSilence", scope="dwelling", key="w01", **silence)
+    for rpc, request in [
+        ("Alerts/Act", {"alert_id": cases["danger"], "action": "ack"}),
+        ("Alerts/Act", {"alert_id": cases["danger"], "action": "close", "outcome": "false_alarm"}),
+        ("Alerts/Act", {"alert_id": cases["upkeep"], "action": "merge", "into": cases["danger"]}),
+        ("Alerts/HandOver", {"handover_id": "h2", "alert_ids": [cases["danger"]]}),
+        ("Alerts/BeginSilence", {"scope": "building", "key": f"b{EAST}", **silence}),
+        ("Alerts/BeginSilence", {"scope": "device", "key": "d00", **silence}),
+        ("Alerts/EndSilence", {"silence_id": wide.silence_id}),
+        ("FieldWork/StartEvacuation", {"evacuation_id": "e1", "title": "flood", "building_ids": [f"b{EAST}"]}),
+        ("People/SetIdentity", {"key": "son00", "phones": ["19900000001"]}),
+    ]:
+        with pytest.raises(grpc.RpcError, match="another role"):
+            api.fitter(rpc, **request)
+    assert not api.fitter("Alerts/List", alert_id=cases["danger"]).alerts[0].possible
+    assert api.fitter("Alerts/Act", alert_id=cases["upkeep"], action="ack").assignee == "ma"
+    own = api.fitter("Alerts/BeginSilence", scope="device", key="d01", **silence)
+    api.fitter("Alerts/EndSilence", silence_id=own.silence_id)
+    api.worker("Alerts/EndSilence", silence_id=wide.silence_id)
+    api.fitter("Alerts/Act", alert_id=api.fitter("Alerts/Drill", device_id="d01").alert_id, action="ack")
+    (repair,) = until(lambda: tasks(api.fitter, about="d00"), "the device has a task", 60)
+    api.fitter("Tasks/Step", task_id=repair.task_id, step="done")
+
+
+def test_a_roster_takes_no_removed_account(api):
+    api.account("zhou", "duty_officer")
+    roster = 'level = 3\nversion = {}\nshifts = [{{ name = "day", people = ["zhou", "wang"] }}]'
+    assert not api("Alerts/SetRoster", toml=roster.format(1)).removed
+    api("Access/StepAccount", action="remove", name="zhou")
+    assert api("Alerts/ListRosters").rosters[0].removed == ["zhou"]
+    with pytest.raises(grpc.RpcError, match="zhou was removed"):
+        api("Alerts/SetRoster", toml=roster.format(2))
 
 
 def test_the_repair_of_a_shared_device_outlasts_the_restriction_of_one_resident(api):

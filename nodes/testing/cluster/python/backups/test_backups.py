@@ -14,7 +14,7 @@ from command_results import done
 from conftest import HEARTH, REPOSITORY
 from lakes import BUCKET, SUM, store
 from machines import Machines, event, until
-from scheduled_backups import archived, backup, configure, empty_machine, listed, seconds
+from scheduled_backups import archived, backup, configuration_and_keys, configure, empty_machine, listed, seconds
 from services import blocks
 
 PHONE = "19900005555"
@@ -116,7 +116,7 @@ def test_a_standby_and_any_moment_outlive_all_machines(tmp_path):
             assert refused.returncode == status and why in refused.stderr
             assert {path.name for path in site.dir(1).iterdir()} == set(saved)
         assert "there are no keys" in backup("list", config=live).stderr
-        assert "another key" in backup("verify", "--keys", site.dir(4) / "cluster.pem", config=live).stderr
+        assert "another key" in backup("verify", "--keys", site.keys(4), config=live).stderr
         done(backup(*restore, moment, config=live))
         site.start(1)
         assert events(sign_in_anew(site, 1)) == {"before"}
@@ -177,7 +177,7 @@ def test_a_bucket_gets_each_month_once_and_is_pruned_and_mended(tmp_path):
             bucket.client.delete_object(Bucket=BUCKET, Key=key)
         name = tomllib.loads(text)["node"]["cluster_id"]
         saved = {"node.toml": text.replace(f'cluster_id = "{name}"', 'cluster_id = "again"').encode(),
-                 "cluster.pem": (site.dir(1) / "cluster.pem").read_bytes()}
+                 "cluster.pem": site.keys(1).read_bytes()}
         empty_machine(site, 1, saved)
         done(backup("restore", "--at", moment, config=config))
         site.start(1)
@@ -243,7 +243,7 @@ def test_an_unmounted_share_an_erasure_and_a_new_key_are_followed(tmp_path):
         segment = inner_segment()
         site.kill(1)
         assert "needs key 2" in backup("verify", "--keys", key, config=config).stderr
-        empty_machine(site, 1, {name: (site.dir(1) / name).read_bytes() for name in ("node.toml", "cluster.pem")})
+        empty_machine(site, 1, configuration_and_keys(site, 1))
         segment.unlink()
         refused = backup("restore", "--new-cluster-id", "again", config=config)
         assert refused.returncode and "has a gap" in refused.stderr

@@ -12,7 +12,7 @@ from command_results import done
 from conftest import hearth
 from machines import Machines
 from payout_steps import NEXT, NOW, file, refused, step
-from scheduled_backups import archived, backup, configure, empty_machine
+from scheduled_backups import archived, backup, configuration_and_keys, configure, empty_machine
 
 
 class Office:
@@ -48,7 +48,7 @@ class Office:
         """Returns the statement."""
         self.site.kill(*self.site.running)
         folder = self.config.parent
-        empty_machine(self.site, 1, {name: (folder / name).read_bytes() for name in ("node.toml", "cluster.pem")})
+        empty_machine(self.site, 1, configuration_and_keys(self.site, 1))
         ran = hearth(*words, "--config", self.config, "--new-cluster-id", "again", address="127.0.0.1:1")
         done(ran)
         statement = (folder / "restore-statement.txt").read_text()
@@ -92,7 +92,7 @@ def test_nothing_is_paid_twice_and_nobody_is_left_unpaid(tmp_path):
         refused("has answered", step, api, "confirm_restore", not_at_bank=["first", "retry", "unsent"])
         refused("no seal of batch other", step, api, "confirm_restore", at_bank=["other"])
         office.cli.done("payout", "confirm-restore", "--at-bank", "first,retry", "--not-at-bank", "unsent",
-                        "--why", "call")
+                        "--reason", "call")
 
         assert list(map(str, api("Subsidies/ListBatches").batches)) == list(map(str, before[:2]))
         assert file(api, "retry") == sent
@@ -225,7 +225,7 @@ def given_ids(office, held):
 @pytest.mark.parametrize("has_archive", [True, False])
 def test_decisions_letters_holds_and_imports_get_new_ids(tmp_path, has_archive):
     with running(tmp_path) as office:
-        keys = shutil.copy(office.config.with_name("cluster.pem"), tmp_path)
+        keys = shutil.copy(office.site.keys(1), tmp_path)
         office.cli.done("cluster", "backup", "--out", tmp_path / "whole", "--keys", keys)
         moment = archived(office.config)
         lost, head = given_ids(office, "r06"), office.api("Scores/GetLedgerHead")
@@ -245,7 +245,7 @@ def test_decisions_letters_holds_and_imports_get_new_ids(tmp_path, has_archive):
 
 def test_a_whole_backup_knows_no_later_batch_and_still_holds_payouts(tmp_path):
     with running(tmp_path) as office:
-        keys = shutil.copy(office.config.with_name("cluster.pem"), tmp_path)
+        keys = shutil.copy(office.site.keys(1), tmp_path)
         office.cli.done("cluster", "backup", "--out", tmp_path / "whole", "--keys", keys)
         assert "lost and unknown" in office.restore("cluster", "restore", tmp_path / "whole")
         assert "confirm-restore" in office.cli.run("payout", "list").stderr

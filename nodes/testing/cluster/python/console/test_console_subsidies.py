@@ -4,6 +4,7 @@ import csv
 import io
 
 import pytest
+from api_client import Api
 from browser import DESK, TELEPHONE, rpc
 from console_widgets import step
 from launcher import until
@@ -105,7 +106,7 @@ def test_an_application_goes_through_its_procedure_to_a_second_person_and_a_lett
     browser.click(claim["name_mask"], within="照护补助")
     assert browser.download("下载", within="户口簿.jpg").read_bytes() == scan.read_bytes()
     browser.click("批准")
-    browser.see("批准后才能算出", "61元", css="[role=dialog]")
+    browser.see("按政策本月 ¥61.00", css="[role=dialog]")
     browser.check("subsidies-grant")
     browser.click("取消")
     step(browser, "批准", 金额="150", 理由="<b>特别困难</b> (见材料)")
@@ -231,6 +232,25 @@ def test_all_who_are_entitled_are_granted_and_two_cashiers_pay_them(office, brow
     until(lambda: batch()["state"] == "closed", "the batch is closed", 30)
     assert [batch()[it] for it in ("drafted_by", "approved_by")] == ["drafting-cashier", "approving-cashier"]
     assert [batch()[it] for it in ("paid", "returned")] == [len(lines) - 1, 1]
+
+
+def test_a_cashier_decides_about_a_month_that_a_list_has_paid(office, browser):
+    resident = enact(office, "console_listed", "节日慰问")[0]
+    claim = {"claim_id": "listed", "resident": resident, "policy_id": "console_listed"}
+    rpc(office, "Subsidies/StepClaim", claim | {"action": "open"})
+    month = rpc(office, "Subsidies/GetClaim", {"claim_id": "listed"})["if_granted"][-1]["month"]
+    browser.sign_in(office, "examiner", "subsidy_officer", at="/subsidies/claims/listed")
+    step(browser, "批准", 理由="已核对")
+    Api(office).load(subsidy=[{"grant_id": "listed", "resident_key": resident, "policy_id": "console_listed",
+                               "period": month, "state": "paid", "amount_fen": 6100}])
+    rpc(office, "Subsidies/StepPayout", {"action": "draft", "batch_id": "listed", "month": month})
+    browser.sign_in(office, "approving-cashier", "cashier", at="/subsidies/batches/listed?mark=console_listed")
+    browser.see("决定之前不会列入银行文件")
+    browser.check("subsidies-listed")
+    step(browser, "决定", within="待决定", 如何处理="已另行发放", 理由="街道已发")
+    browser.gone("决定之前不会列入银行文件")
+    assert rpc(office, "Subsidies/GetClaim", {"claim_id": "listed"})["months"][-1]["paid_fen"] == 6100
+    rpc(office, "Subsidies/StepPayout", {"action": "cancel", "batch_id": "listed", "reason": "测试"})
 
 
 def test_a_policy_is_drafted_approved_by_a_second_person_and_a_change_is_tried(office, browser, elders):

@@ -85,6 +85,22 @@ def test_only_whether_a_node_is_ready_can_be_read_by_pages_of_others(http):
         assert "access-control-allow-origin" not in call(http, path, headers={"origin": "http://127.0.0.1:1"})[1], path
 
 
+@pytest.mark.parametrize(("headers", "status"), [
+    ({"origin": "https://other.example", "sec-fetch-site": "cross-site"}, 403),
+    ({"origin": "http://127.0.0.1:1", "sec-fetch-site": "same-site"}, 403),
+    ({"origin": "null"}, 403),
+    ({"host": "other.example:7403", "origin": "http://other.example:7403", "sec-fetch-site": "same-origin"}, 403),
+    ({"host": "127.0.0.1.other.example"}, 403),
+    ({"host": "localhost:7403", "origin": "http://localhost:7403"}, 200),
+    ({"host": "[::1]:7403"}, 200),
+    ({"origin": "https://care.example", "x-forwarded-host": "care.example"}, 200),
+    ({"origin": "https://care.example", "sec-fetch-site": "same-origin"}, 200),
+])
+def test_the_page_of_another_site_cannot_call_a_node(http, headers, status):
+    answer = call(http, "/v1/sql", b'{"sql": "SELECT 1"}', {"content-type": "application/json", **headers})
+    assert answer[0] == status, answer[2]
+
+
 def test_who_is_known_where(http, district):
     homes = district.table("household").to_pylist()
     dwelling_of = {home["household_id"]: home["dwelling_id"] for home in homes}

@@ -87,6 +87,11 @@ class Containers(Machines):
         self.password = until(lambda: "".join(file.read_text() for file in files if file.exists()))
         self.login = re.search(rf"{prefix} (hearth login .*)", PAGE)[1].split()
         self.sign_in(1)
+        change = re.search(rf"{prefix} (hearth account password)", PAGE)[1].split()
+        assert "must differ" in self.execute(1, change, self.password).stderr
+        self.password = "seven grey herons stand still"
+        assert self.execute(1, change, self.password).returncode == 0
+        self.sign_in(1)
 
     def sign_in(self, node):
         until(lambda: self.execute(node, self.login, self.password).returncode == 0)

@@ -38,7 +38,7 @@ from launcher import until
 from node import Node
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from prometheus_rules import SIGNS, expressions, prometheus_program
-from secure_cluster import PASSWORD, Secure, authority_file, secure_cluster
+from secure_cluster import Secure, authority_file, secure_cluster
 from shim import LIBRARY, OFFSET_S
 from stream_models import AT_ONCE, TEMPERATURE, alert, deploy
 
@@ -111,12 +111,6 @@ def site(tmp_path_factory):
         site.token = secure.done("account", "token", "prometheus", "--label", "scrape", "--right", "look").strip()
         load_district(site.api, 3, 0)
         site.unconfigured = monitor(site, "doctor"), monitor(site, "status")
-        first = next(folder.glob("node*/first-password"))
-        assert "must differ" in secure.run("account", "password", "--password-file", first).stderr
-        (folder / "own").write_text(PASSWORD)
-        own = ("--password-file", folder / "own")
-        secure.done("account", "password", *own)
-        secure.done("login", secure.cluster.grpc[0], "--ca", authority_file(secure), "--name", "owner", *own)
     with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as receiver, ExitStack() as stack:
         receiver.exports, receiver.notices, receiver.status, receiver.refused = [], queue.Queue(), 200, set()
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
@@ -172,7 +166,6 @@ def test_a_cluster_without_backups_or_a_channel_is_not_well(site):
     assert doctor.returncode == 1 and "All is well" not in doctor.stdout
     for words in ("no backups are configured", "Set backup.dir", "notices go nowhere", "Set outbox.webhook"):
         assert doctor.stdout.count(words) == 3
-    assert "first password still works" in doctor.stdout
     assert status.returncode == 0 and "all is well" not in status.stdout
     assert "but notices go nowhere" in status.stdout.splitlines()[0]
 

@@ -1,5 +1,7 @@
 """What a privacy request or a legal hold means for allowances, rosters, evacuations and other people."""
 
+import time
+
 import pytest
 from api_client import POLICY, Api
 from payout_steps import LAYOUT, NOW, file, refused, step
@@ -113,3 +115,17 @@ def test_a_legal_hold_stops_every_way_of_destroying(office):
     refused("legal hold", api, "Privacy/Erase", resident_key=held, reason="request")
     api("Privacy/Erase", resident_key=office.keys[2], reason="request")
     assert api("Subsidies/ReadDocument", claim_id=held, name=paper["document_name"])[0].data == b"disputed"
+
+
+def test_an_erasure_blanks_what_other_peoples_tasks_and_visits_say_of_the_person(office):
+    wife, husband = office.keys[:2]
+    office.api("FieldWork/RecordVisit", visit_id="v1", resident_key=husband, happened_us=time.time_ns() // 1000,
+               finding="needs_help", note=f"老伴 {wife} 失智")
+    office.api.load(tag=[{"resident_key": husband, "tag_code": "carer", "ver": 1, "reason": f"照顾 {wife}"}])
+    (task,) = office.api("Tasks/List", list="open", role="all", about=husband).tasks
+    assert wife in task.note
+    office.done("person", "erase", wife, "--reason", "request", "--yes")
+    assert office.api("Tasks/Get", task_id=task.task_id).note == "[erased]"
+    for table in ("task", "visit", "tag", "register_history"):
+        rows = office.sql(f"FROM {table}")
+        assert husband in str(rows) and wife not in str(rows), table

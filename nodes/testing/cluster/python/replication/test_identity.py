@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import ssl
 import subprocess
@@ -21,7 +22,7 @@ def lose_disk(site, node):
     if node in site.running:
         site.kill(node)
     for path in site.dir(node).iterdir():
-        if path.name not in ("node.toml", "cluster.pem"):
+        if path.name != "node.toml":
             shutil.rmtree(path) if path.is_dir() else path.unlink()
 
 
@@ -83,19 +84,21 @@ def test_a_second_cluster_with_the_same_name_and_keys_is_refused(tmp_path):
             assert site.status(node)["identity"] == identity != ""
 
 
-@pytest.mark.skipif(not RELEASED.exists(), reason="`make older` builds the released program")
+@pytest.mark.skipif(not RELEASED.exists(), reason="`make upgrade` builds the released program")
 def test_an_upgraded_cluster_gets_an_identity_and_its_founder_recovers(tmp_path, monkeypatch):
     with Machines(tmp_path) as site:
         with monkeypatch.context() as released:
             released.setattr("machines.HEARTH", RELEASED)
             site.found()
             site.join(2, 3)
-        for node in (3, 2, 1):
-            site.kill(node)
+        site.kill(3)
+        site.start(3)
+        until(lambda: "stop all nodes" in site.at(3).get("/readyz")[1])
+        site.kill(1, 2, 3)
+        for node in (1, 2, 3):
             site.start(node)
+        for node in (1, 2, 3):
             site.ready(node)
-        assert site.status(2)["identity"] == ""
-        until(lambda: site.at(1).run("cluster", "finish-upgrade").returncode == 0)
         identity = until(lambda: site.status(2)["identity"])
         index = send(site, 2, "kept")
 
@@ -113,7 +116,7 @@ def test_an_upgraded_cluster_gets_an_identity_and_its_founder_recovers(tmp_path,
 def test_positions_from_a_lost_history_are_refused(tmp_path):
     with Machines(tmp_path) as site:
         site.found()
-        cli, keys = site.at(1), site.dir(1) / "cluster.pem"
+        cli, keys = site.at(1), site.keys(1)
         kept = send(site, 1, "kept")
         cli.done("cluster", "backup", "--out", tmp_path / "backup", "--keys", keys)
         lost = max(send(site, 1, f"lost-{number}") for number in range(100))
@@ -143,3 +146,18 @@ def test_positions_from_a_lost_history_are_refused(tmp_path):
                 assert b"d-new" in watch.stdout.readline()
             finally:
                 watch.kill()
+
+
+def test_a_new_cluster_keeps_its_keys_from_the_data_and_its_first_password_from_any_work(tmp_path):
+    with Machines(tmp_path) as site:
+        earlier = tmp_path / "n1.keys/cluster.pem"
+        earlier.parent.mkdir()
+        earlier.write_text("the keys of old backups")
+        site.start(1, "new", "127.0.0.1", "--dir", site.dir(1), "--port", site.port(1))
+        line = until(lambda: re.search(r"hearth login (\S+)", (tmp_path / "n1.log").read_text()))[1]
+        assert site.keys(1) == tmp_path / "n1.keys-2/cluster.pem" and not list(site.dir(1).rglob("*.pem"))
+        assert earlier.read_text() == "the keys of old backups"
+        cli, first = site.at(1), ("--password-file", site.keys(1).with_name("first-password"))
+        assert "only allows choosing another" in cli.run("login", line, "--name", "owner", *first).stderr
+        assert "first set one of your own" in cli.run("account", "list").stderr
+        assert "must differ" in cli.run("account", "password", *first).stderr

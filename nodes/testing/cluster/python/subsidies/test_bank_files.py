@@ -66,8 +66,10 @@ def first_month(office):
         assert step(li, "payee", resident="r02", payee="home").warnings
     refused("lacks a payee's 户名", step, li, "seal", "b1", form=LAYOUT)
     assert "proposed" in office.done("payout", "list", "--payees", login=office.login)
-    office.done("payout", "payee", "r02", "--to", "home", "--why", "集中供养", login=office.login)
+    office.done("payout", "payee", "r02", "--to", "home", "--reason", "集中供养", login=office.login)
     refused("approve again", step, li, "seal", "b1", form=LAYOUT)
+    refused("changed after your review", step, wang, "approve", "b1")
+    assert "account_changed" in review(wang, "b1")[1]["r02"]
     assert "other_payee" in str(step(wang, "approve", "b1").warnings)
     refused("no column for another payee", step, li, "seal", "b1",
             form='columns = [{ title = "a", holds = "reference" }, { title = "b", holds = "fen" }]')
@@ -91,6 +93,8 @@ def answer_and_close(office, path):
         said = office.run("payout", "answer", "b1", path, login=office.login).stderr
         assert ("3 lines taken" if total == 300 else "not the sum") in said
     text = "\n".join(",".join(map(str, row)) for row in rows).encode("gb18030")
+    refused("the bank's statement: the first line has no column", step, office.li, "reconcile", "b1",
+            release_file=path.read_bytes(), statement="流水号,金额\nb1-000001,100")
     step(office.li, "reconcile", "b1", release_file=path.read_bytes(), statement_file=text)
     assert step(office.li, "close", "b1").batch.state == "closed"
 
@@ -176,6 +180,7 @@ def test_a_dead_guardian_is_not_paid_and_a_file_that_never_left_is_drafted_anew(
     refused("a payee has died", step, li, "seal", "anew")
     for who in (li, wang):
         step(who, "payee", resident="r03", payee="r03")
+    review(wang, "anew")
     step(wang, "approve", "anew")
     assert step(li, "seal", "anew").batch.fen == 10_000
 

@@ -75,11 +75,11 @@ def test_an_application_is_decided_by_a_person_and_paid_once(office, tmp_path):
     for at, resident in enumerate(who):
         done(ask("claim", "open", f"a-{at}", "--resident", resident, "--policy", POLICY, "--by", "li"))
         assert "needs a reason" in fails(ask("claim", "do", "grant", f"a-{at}", "--by", "wang"), REFUSED)
-        done(ask("claim", "do", "grant", f"a-{at}", "--by", "wang", "--why", "已核对"))
+        done(ask("claim", "do", "grant", f"a-{at}", "--by", "wang", "--reason", "已核对"))
     letter = done(ask("claim", "letter", "a-0/1", "--to", "<b>王</b>", "--html"))
     assert "每月可以领180元" in letter and "<b>王" not in letter
 
-    done(ask("payout", "fund", POLICY, "--year", MONTH[:4], "--to", "1000", "--why", "budget", "--by", "zhao"))
+    done(ask("payout", "fund", POLICY, "--year", MONTH[:4], "--to", "1000", "--reason", "budget", "--by", "zhao"))
     done(ask("payout", "draft", "b-1", "--month", MONTH, "--by", "li"))
     fails(ask("payout", "do", "approve", "b-1", "--by", "li"), REFUSED)
     for step, by in [("approve", "wang"), ("seal", "li"), ("send", "li")]:
@@ -88,9 +88,8 @@ def test_an_application_is_decided_by_a_person_and_paid_once(office, tmp_path):
     assert len(file) == 3
     answer = "\n".join([f"{file[0]},状态,原因", f"{file[1]},成功,", f"{file[2]},退票,账号不符"]) + "\n"
     (tmp_path / "answer.csv").write_bytes(answer.encode("gb18030"))
-    assert "gb18030" in fails(ask("payout", "answer", "b-1", tmp_path / "answer.csv"), REFUSED).lower()
     for _ in range(2):
-        batch = rows(ask("payout", "answer", "b-1", tmp_path / "answer.csv", "--encoding", "gb18030", "--format", "csv"))[0]
+        batch = rows(ask("payout", "answer", "b-1", tmp_path / "answer.csv", "--format", "csv"))[0]
         assert (batch["state"], batch["paid"], batch["returned"]) == ("answered", "1", "1")
     # What came back is paid by the next batch, and nothing else is.
     again = rows(ask("payout", "draft", "b-2", "--month", MONTH, "--by", "li", "--format", "csv"))[0]
@@ -103,7 +102,7 @@ def test_without_sign_in_more_than_the_policy_gives_is_only_proposed(office):
     ask, _ = office
     who = rows(ask("policy", "match", "--policy", POLICY, "--format", "csv"))[-1]["resident"]
     done(ask("claim", "open", "much", "--resident", who, "--policy", POLICY, "--by", "li"))
-    (claim,) = rows(ask("claim", "do", "grant", "much", "--yuan", 999, "--by", "wang", "--why", "x", "--format", "csv"))
+    (claim,) = rows(ask("claim", "do", "grant", "much", "--yuan", 999, "--by", "wang", "--reason", "x", "--format", "csv"))
     assert claim["state"] == "waiting" and "999元" in claim["proposal"]
     fails(ask("claim", "do", "confirm", "much", "--by", "WANG"), REFUSED)
 

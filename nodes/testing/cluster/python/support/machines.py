@@ -5,11 +5,13 @@ import os
 import re
 import signal
 import time
+import tomllib
+from pathlib import Path
 
 import launcher
 from conftest import HEARTH, Cluster, free_base_port
 from launcher import spawn, stop
-from secure_cluster import Secure, token_of
+from secure_cluster import PASSWORD, Secure, token_of
 
 
 def until(condition, within_s=60):
@@ -36,6 +38,10 @@ class Machines:
 
     def dir(self, node):
         return self.folder / f"n{node}"
+
+    def keys(self, node):
+        """Where the node's configuration expects `cluster.pem`."""
+        return Path(tomllib.loads((self.dir(node) / "node.toml").read_text())["security"]["cluster_file"])
 
     def port(self, node):
         return self.base + 10 * (node - 1)
@@ -68,8 +74,10 @@ class Machines:
     def found(self):
         self.start(1, "new", "127.0.0.1", "--dir", self.dir(1), "--port", self.port(1))
         self.line = until(lambda: re.search(r"hearth login (\S+)@", (self.folder / "n1.log").read_text()))[1]
-        with open(self.inside(1, "first-password")) as password:
-            (self.folder / "password").write_text(password.read())
+        first = self.folder / "n1.keys/first-password"
+        self.at(1).done("login", f"{self.line}@127.0.0.1:{self.port(1)}", "--name", "owner", "--password-file", first)
+        (self.folder / "password").write_text(PASSWORD)
+        self.at(1).done("account", "password", "--password-file", self.folder / "password")
         self.sign_in(1)
 
     def sign_in(self, node):

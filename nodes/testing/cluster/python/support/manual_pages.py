@@ -18,6 +18,9 @@ hearth cluster snapshot
 SIGN_IN = r"""
 until grep -q 'hearth login' new.log; do kill -0 $!; sleep 0.1; done
 hearth login $(grep -m1 -o 'hearth1\S*' new.log) --name owner --password-file /var/lib/hearth/first-password
+echo 'seven grey herons stand still' > .password
+hearth account password --password-file .password
+hearth login $(grep -m1 -o 'hearth1\S*' new.log) --name owner --password-file .password
 sed -n '/BEGIN CERT/,/END CERT/p' ~/.config/hearth/login.toml > ca.pem
 """
 # Each kind of cluster is made once. Every page starts a copy of its data, so no page depends on another.
@@ -34,7 +37,7 @@ START = {
     "secure": """
         hearth serve --config /var/lib/hearth/node.toml & NODE_PID=$!; disown
         until curl --cacert ca.pem https://127.0.0.1:7403/readyz; do kill -0 $NODE_PID; sleep 0.2; done
-        hearth login 10.0.0.1:7400 --ca ca.pem --name owner --password-file /var/lib/hearth/first-password
+        hearth login 10.0.0.1:7400 --ca ca.pem --name owner --password-file .password
         export TOKEN=$(grep '^token' ~/.config/hearth/login.toml | cut -d'"' -f2)""",
 }
 

@@ -37,8 +37,15 @@ def archived(config):
 
 
 def empty_machine(site, node, files):
-    shutil.rmtree(site.dir(node), ignore_errors=True)
-    site.dir(node).mkdir()
+    """A machine with nothing but these files. `node.toml` comes first, and says where `cluster.pem` goes."""
+    for folder in (site.dir(node), site.dir(node).with_suffix(".keys")):
+        shutil.rmtree(folder, ignore_errors=True)
     for name, content in files.items():
-        (site.dir(node) / name).write_bytes(content)
-        (site.dir(node) / name).chmod(0o600)
+        file = site.keys(node) if name == "cluster.pem" else site.dir(node) / name
+        file.parent.mkdir(exist_ok=True)
+        file.write_bytes(content)
+        file.chmod(0o600)
+
+
+def configuration_and_keys(site, node):
+    return {"node.toml": (site.dir(node) / "node.toml").read_bytes(), "cluster.pem": site.keys(node).read_bytes()}

@@ -14,6 +14,7 @@ from conftest import HEARTH, REPOSITORY
 from launcher import stop
 from machines import Machines, until
 from manual_runner import SHELL_PRELUDE
+from secure_cluster import PASSWORD
 
 DEPLOY = "docs/how-to/deploy-a-cluster.md"
 SYSTEMCTL = re.compile(r"^(?:sudo )?systemctl ([\w-]+).*\n", re.M)
@@ -134,19 +135,12 @@ class Services(Machines):
         return "".join(self.shell(node, code) for code in blocks(page, heading))
 
     def found(self):
-        self.shell(1, blocks(DEPLOY, "Create the cluster")[0])
+        (self.folder / "password").write_text(PASSWORD)
+        prompting = r"^hearth (account password|login).*?(?= +#|$)"
+        create = blocks(DEPLOY, "Create the cluster")[0]
+        self.shell(1, re.sub(prompting, rf"\g<0> < {self.folder}/password", create, flags=re.M))
         self.line = re.search(r"(hearth1\S+)@", (self.root(1) / "new.log").read_text())[1]
-        shutil.copyfile(next(self.root(1).glob("etc/**/first-password")), self.folder / "password")
         until(lambda: not os.path.lexists(self.inside(1, "first-password")))
-
-    def found_as_released(self, program):
-        """Release 5e8836c wrote keys and configuration beside the data, and its manual had node.toml copied."""
-        for node in (1, 2, 3):
-            self.install(node, program)
-        Machines.found(self)
-        Machines.join(self, 2, 3)
-        for node in (1, 2, 3):
-            shutil.copy(self.dir(node) / "node.toml", self.etc(node))
 
     def sign_in_by_ca(self, node):
         """After a restore, which may have made a new CA."""

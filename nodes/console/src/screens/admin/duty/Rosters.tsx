@@ -154,7 +154,12 @@ function NewRoster({ onClose }: { onClose: () => void }): ReactNode {
 function RosterList({ rosters }: { rosters: Roster[] }): ReactNode {
   const regionLabel = useRegionLabel();
   const [isAdding, setAdding] = useState(false);
-  const onDuty = (roster: Roster): ReactNode => listed(roster.on_duty) || <Tag tone="warning">{t("无人", "Nobody")}</Tag>;
+  const onDuty = ({ on_duty, removed }: Roster): ReactNode => (
+    <>
+      {listed(on_duty.filter((name) => !removed.includes(name))) || <Tag tone="warning">{t("无人", "Nobody")}</Tag>}{" "}
+      {removed.length > 0 && <Tag tone="danger">{t(`账号已删除：${listed(removed)}`, `Account removed: ${listed(removed)}`)}</Tag>}
+    </>
+  );
   const empty = (
     <Empty title={t("还没有值班表", "There are no rosters yet")}>
       {t("请先为指挥中心新建一张全区的三级值班表。", "Begin with one for the centre: level 3, whole district.")}

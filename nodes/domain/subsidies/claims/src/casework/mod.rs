@@ -147,6 +147,16 @@ impl CaseStep {
     }
 }
 
+/// A copy of the claims in which a waiting application is granted by the policy, whoever would have to confirm that.
+pub fn with_grant(claims: &Claims, id: &str, at: At, assessor: &dyn Assessor) -> Option<Claims> {
+    claims.get(id).filter(|it| it.state == State::Waiting)?;
+    let said =
+        Said { claim: id.to_owned(), by: "preview".to_owned(), reason: "preview".to_owned() };
+    let (mut copy, step) = (claims.clone(), ClaimStep::Grant(said, Grant::default()));
+    unrecorded(|books| copy.step(at, &step, assessor, books)).ok()?;
+    Some(copy)
+}
+
 fn unrecorded<T>(work: impl FnOnce(&mut Books<'_>) -> T) -> T {
     work(&mut Books { ledger: &mut ledger::Ledger::default(), changes: &mut Changes::default() })
 }

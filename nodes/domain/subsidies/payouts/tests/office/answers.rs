@@ -1,18 +1,24 @@
 //! A bank's answer is read by a mapping, and never guessed.
 
-use payouts::{AnswerForm, BankLine, Word};
+use payouts::{AnswerFault, AnswerForm, BankLine, Word};
+
+/// Cells are separated by commas, and a semicolon stands for a comma within a cell.
+fn read_by(form: &AnswerForm, text: &str) -> Result<Vec<BankLine>, AnswerFault> {
+    let cells = |line: &str| line.split(',').map(|it| it.replace(';', ",")).collect::<Vec<_>>();
+    form.read_rows("m3", (1..).zip(text.lines().map(cells)))
+}
 
 #[test]
 fn an_answer_is_read_by_its_titles() {
-    let text = "\u{feff}状态,流水号,金额,原因\r\n\
+    let text = "状态,流水号,金额,原因\r\n\
                 成功,m3-000001,50.00,\r\n\
-                退票,m3-000002,50.07,\"账户,已销\"\r\n\
+                退票,m3-000002,50.07,账户;已销\r\n\
                 处理中,m3-000003,50,\r\n\
                 \r\n\
                 失败,m3-000010,0.5,\r\n";
     let line = |line, fen, word, code: &str| BankLine { line, fen, word, code: code.to_owned() };
     assert_eq!(
-        AnswerForm::default().read("m3", text).unwrap(),
+        read_by(&AnswerForm::default(), text).unwrap(),
         [
             line(1, 5_000, Word::Paid, ""),
             line(2, 5_007, Word::Returned, "账户,已销"),
@@ -24,28 +30,27 @@ fn an_answer_is_read_by_its_titles() {
 #[test]
 fn a_line_that_is_not_understood_is_named() {
     let read = |line: &str| {
-        let text = format!("流水号,金额,状态,原因\n\"m3-000001\",1.00,成功,\"a\nb\"\n{line}\n");
-        AnswerForm::default().read("m3", &text).unwrap_err().to_string()
+        let text = format!("流水号,金额,状态,原因\nm3-000001,1.00,成功,\n\n{line}\n");
+        read_by(&AnswerForm::default(), &text).unwrap_err().to_string()
     };
     assert_eq!(read("m3-000002,1.00,也许,"), "line 4: the mapping has no state \"也许\"");
     assert_eq!(read("m4-000002,1.00,成功,"), "line 4: \"m4-000002\" is no line of batch m3");
     assert_eq!(read("m3-+2,1.00,成功,"), "line 4: \"m3-+2\" is no line of batch m3");
     assert_eq!(read("m3-000002,1.005,成功,"), "line 4: \"1.005\" is no amount");
-    assert_eq!(read("m3-000002,1.00,成功,\"x"), "line 4: a quote does not end");
     let other = AnswerForm { state: "结果".to_owned(), ..AnswerForm::default() };
-    let said = other.read("m3", "流水号,金额,状态,原因\n").unwrap_err().to_string();
+    let said = read_by(&other, "流水号,金额,状态,原因\n").unwrap_err().to_string();
     assert_eq!(said, "the first line has no column \"结果\"");
 }
 
 const WITH_TOTALS: &str =
-    "代发回盘\n流水号,金额,状态,原因\nm3-000001,\"1,200.00\",成功,\nm3-000002,50,退票,合计有误\n";
+    "代发回盘\n流水号,金额,状态,原因\nm3-000001,1;200.00,成功,\nm3-000002,50,退票,合计有误\n";
 
 #[test]
 fn a_total_is_checked_wherever_it_stands() {
-    let read = |text: String| AnswerForm::default().read("m3", &text).map(|it| it.len());
+    let read = |text: String| read_by(&AnswerForm::default(), &text).map(|it| it.len());
     for total in [
         "合计,1250.00,,",
-        "合 计：,2,\"1,250\"",
+        "合 计：,2,1;250",
         ",1200,Total",
         "合计",
         "总笔数,2",
@@ -63,18 +68,5 @@ fn a_total_is_checked_wherever_it_stands() {
     {
         assert!(read(format!("{WITH_TOTALS}{total}")).is_err(), "{total}");
     }
-    assert!(read(format!("{WITH_TOTALS}m3-000003,\"12,50\",成功,")).is_err());
-}
-
-#[test]
-fn an_answer_is_read_or_refused() {
-    fn answer(input: &[u8]) -> fuzz::Said {
-        let text = fuzz::text(input)?;
-        let lines = AnswerForm::default().read("m3", text).map_err(|it| fuzz::at_the_door(&it))?;
-        assert!(lines.len() < text.lines().count());
-        Ok(())
-    }
-    fuzz::Target::new("a bank's answer", answer)
-        .taking([format!("{WITH_TOTALS}合计,1250,,")])
-        .run();
+    assert!(read(format!("{WITH_TOTALS}m3-000003,12;50,成功,")).is_err());
 }
