@@ -8,5 +8,6 @@ mod estimate;
 mod home_hazard;
 mod late_views;
 mod oracle;
+mod sweep;
 mod views_beside_each_other;
 mod windows;

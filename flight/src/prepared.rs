@@ -201,13 +201,12 @@ async fn portraits(
     sets: &[Vec<Parameter>],
 ) -> Result<Vec<EncodedData>, Error> {
     let wrong = || Error::Query("portrait(?) takes one text, a resident's key".to_owned());
-    let mut all = Vec::new();
+    let mut keys = Vec::new();
     for set in sets {
         let [Parameter::Cell(Cell::Text(key))] = set.as_slice() else { return Err(wrong()) };
-        let schemas = usize::from(!all.is_empty());
-        all.extend(statement::portrait(analyst, caller, key).await?.into_iter().skip(schemas));
+        keys.push(key.as_str());
     }
-    if all.is_empty() { Err(wrong()) } else { Ok(all) }
+    if keys.is_empty() { Err(wrong()) } else { statement::portraits(analyst, caller, &keys).await }
 }
 
 /// The columns that a run with the bound parameters would give.

@@ -7,11 +7,11 @@ use arrow_flight::{
     FlightData, FlightDescriptor, FlightInfo,
     sql::{CommandStatementQuery, ProstMessageExt, TicketStatementQuery},
 };
-use futures::{StreamExt, stream};
+use futures::{StreamExt, future::try_join_all, stream};
 use prost::Message;
 use tonic::{Response, Status, metadata::MetadataMap};
 use warehouse::{
-    Change, Checked, Error, Parameter, for_columns, portrait_messages, portrait_schema,
+    Change, Checked, Error, Parameter, Portrait, for_columns, portrait_messages, portrait_schema,
 };
 
 use super::{
@@ -24,6 +24,9 @@ use super::{
     seen::{Sighting, portrait_seen, written_down},
     session,
 };
+
+/// The audit entries of so many portraits are committed together.
+const OPENED_AT_ONCE: usize = 32;
 
 pub(super) async fn flight_info(
     analyst: &Analyst,
@@ -113,36 +116,50 @@ pub(super) async fn portrait(
     caller: &Caller,
     key: &str,
 ) -> Result<Vec<EncodedData>, Error> {
+    portraits(analyst, caller, &[key]).await
+}
+
+/// The same for several residents, in the order of their keys. Each has an entry of their own in the audit log.
+pub(super) async fn portraits(
+    analyst: &Analyst,
+    caller: &Caller,
+    keys: &[&str],
+) -> Result<Vec<EncodedData>, Error> {
     let began = Instant::now();
     analyst.authorize(&caller.visitor, Operation::Portrait)?;
     if analyst.warehouse.city().is_some() {
         return Err(Error::Query("portrait is not published: ask the district".to_owned()));
     }
-    let sight = &caller.visitor.sight;
-    let log_index = analyst.live.log_index();
-    let mut found = if sight.is_all() { None } else { analyst.live.open_portrait(key).await? };
-    if found.is_none() {
-        sight.check_free_sql()?;
-        found = analyst
-            .live
-            .portrait(key)
-            .filter(|_| !analyst.live.is_restricted(key))
-            .and_then(|found| found.seen_by(sight));
-        if analyst.live.notes_sights() {
-            let people = found.iter().map(|_| key.to_owned()).collect();
-            analyst.live.note_seen(portrait_seen(caller, people)).await?;
+    let (log_index, mut found) = (analyst.live.log_index(), Vec::new());
+    for keys in keys.chunks(OPENED_AT_ONCE) {
+        let opened: Vec<_> = keys.iter().map(|key| open(analyst, caller, key)).collect();
+        found.extend(try_join_all(opened).await?.into_iter().flatten());
+        if keys.len() == OPENED_AT_ONCE {
+            tokio::task::yield_now().await;
         }
     }
-    let messages = portrait_messages(found.as_ref(), log_index)?;
-    note(
-        &analyst.warehouse,
-        caller.visitor.name.clone(),
-        "portrait:?",
-        u64::from(found.is_some()),
-        began,
-        "done",
-    );
+    let messages = portrait_messages(&found, log_index)?;
+    let (who, rows) = (caller.visitor.name.clone(), found.len() as u64);
+    note(&analyst.warehouse, who, "portrait:?", rows, began, "done");
     Ok(messages)
+}
+
+/// One portrait as the caller may see it. It is in the audit log when this returns.
+async fn open(analyst: &Analyst, caller: &Caller, key: &str) -> Result<Option<Portrait>, Error> {
+    let (live, sight) = (&analyst.live, &caller.visitor.sight);
+    if !sight.is_all()
+        && let Some(opened) = live.open_portrait(key).await?
+    {
+        return Ok(Some(opened));
+    }
+    sight.check_free_sql()?;
+    let found = live.portrait(key).filter(|_| !live.is_restricted(key));
+    let found = found.and_then(|found| found.seen_by(sight));
+    if live.notes_sights() {
+        let people = found.iter().map(|_| key.to_owned()).collect();
+        live.note_seen(portrait_seen(caller, people)).await?;
+    }
+    Ok(found)
 }
 
 /// Runs a statement once for each set of parameters; the answers follow each other.

@@ -172,7 +172,9 @@ impl Report {
         asked_us: i64,
         zone: &schema::Zone,
     ) -> Result<String, Error> {
-        crate::table::select(self, &self.bind(given, asked_us, zone)?.values, given, asked_us)
+        // The text stays the same all day, so that its result can be cached.
+        let midnight_us = zone.day_start_us(zone.day(asked_us));
+        crate::table::select(self, &self.bind(given, asked_us, zone)?.values, given, midnight_us)
     }
 
     /// The lookups in the registers that a binding must pass.

@@ -7,3 +7,4 @@ pub mod part;
 pub(crate) mod rhythm;
 pub(crate) mod statistic;
 pub mod summary;
+pub mod sweep;

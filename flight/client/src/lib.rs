@@ -13,6 +13,7 @@ use arrow_flight::{
         client::FlightSqlServiceClient,
     },
 };
+use flight_wire::exact::labelled_as_utc;
 use flight_wire::{Error, LOG_INDEX_KEY, MIN_LOG_INDEX_HEADER, READ_HEADER, rows::rows_to_batch};
 use futures::{StreamExt, TryStreamExt, stream, stream::BoxStream};
 use schema::civil;
@@ -142,7 +143,19 @@ impl Client {
         view: &str,
     ) -> Result<(SchemaRef, impl futures::Stream<Item = Result<RecordBatch, Error>> + use<>), Error>
     {
-        let mut stream = self.get(Ticket::new(format!("online:{view}"))).await?;
+        self.open(Ticket::new(format!("online:{view}"))).await
+    }
+
+    /// As [`Self::stream`], with the schema.
+    #[macros::boxed]
+    pub async fn stream_with_schema(&mut self, sql: &str) -> Result<(SchemaRef, Batches), Error> {
+        let info = self.inner.execute(sql.to_owned(), None).await.map_err(failed)?;
+        self.open(ticket_of(info)?).await
+    }
+
+    #[macros::boxed]
+    async fn open(&mut self, ticket: Ticket) -> Result<(SchemaRef, Batches), Error> {
+        let mut stream = self.get(ticket).await?;
         // The schema comes before the first row.
         let first = stream.next().await.transpose().map_err(failed)?;
         let schema = stream
@@ -150,7 +163,7 @@ impl Client {
             .cloned()
             .ok_or_else(|| Error::Internal("the node gave no schema".to_owned()))?;
         let first = stream::iter(first.map(Ok));
-        Ok((schema, first.chain(stream.map_err(failed))))
+        Ok((schema, first.chain(stream.map_err(failed)).boxed()))
     }
 
     /// Runs one statement that reads, with parameters. `row` is one value for each `?`.
@@ -191,7 +204,7 @@ impl Client {
         Ok(stream::iter(stream).flatten().map_err(failed))
     }
 
-    /// Loads rows into a reference table, upserting by key; gives how many were taken.
+    /// Loads rows into a reference table, upserting by key; gives how many were taken. Their times are in UTC.
     pub async fn ingest(&mut self, table: &str, batches: Vec<RecordBatch>) -> Result<i64, Error> {
         self.load(table, batches, false).await
     }
@@ -221,8 +234,29 @@ impl Client {
             table: table.to_owned(),
             ..CommandStatementIngest::default()
         };
+        let batches = batches.iter().map(labelled_as_utc).collect::<Result<Vec<_>, _>>()?;
         let rows = stream::iter(batches.into_iter().map(Ok));
         self.inner.execute_ingest(command, rows).await.map_err(failed)
+    }
+
+    /// Keeps this connection's temporary tables apart from those of others with the same sign-in.
+    pub fn set_scope(&mut self, name: &str) {
+        self.inner.set_header("hearth-scope", name);
+    }
+
+    /// Makes a temporary table. Fails if there is one of that name.
+    #[macros::boxed]
+    pub async fn create_temporary(&mut self, table: &str, rows: RecordBatch) -> Result<i64, Error> {
+        let command = CommandStatementIngest {
+            table_definition_options: Some(TableDefinitionOptions {
+                if_not_exist: TableNotExistOption::Create.into(),
+                if_exists: TableExistsOption::Fail.into(),
+            }),
+            table: table.to_owned(),
+            temporary: true,
+            ..CommandStatementIngest::default()
+        };
+        self.inner.execute_ingest(command, stream::iter([Ok(rows)])).await.map_err(failed)
     }
 
     /// As [`Self::ingest`], from cells in the order of the table's columns.

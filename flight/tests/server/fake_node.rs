@@ -15,8 +15,8 @@ use schema::civil;
 use schema::table::{Cell, Table};
 use tokio::sync::watch;
 use warehouse::{
-    Error, FeatureRow, Indicator, LastEvent, Live, NodeRow, Portrait, Recording, Seen, Settings,
-    Sight, Visitor, WAREHOUSE_FILE, Warehouse,
+    Error, FeatureRow, FeatureScan, Indicator, LastEvent, Live, NodeRow, Portrait, Recording, Seen,
+    Settings, Sight, Visitor, WAREHOUSE_FILE, Warehouse,
 };
 
 /// Nobody waits longer for an index in a test.
@@ -112,7 +112,7 @@ impl Live for FakeNode {
         })
     }
 
-    fn features(&self) -> Vec<FeatureRow> {
+    fn feature_page(&self, _: FeatureScan) -> (Vec<FeatureRow>, Option<FeatureScan>) {
         let row = |at: u64| FeatureRow {
             entity_kind: "resident".into(),
             entity_key: format!("r{at}").into(),
@@ -125,7 +125,7 @@ impl Live for FakeNode {
             known_us: 1_700_000_000_000_000,
             log_index: at,
         };
-        (0..5000).map(row).collect()
+        ((0..5000).map(row).collect(), None)
     }
 
     fn nodes(&self) -> Vec<NodeRow> {

@@ -1,18 +1,27 @@
 -- Made anew at each start. $live stands for the number by which this process knows its live tables.
 
-CREATE OR REPLACE VIEW hearth.civil.feature_current AS SELECT * FROM hearth_live_features($live);
+CREATE OR REPLACE VIEW hearth.civil.feature_current AS SELECT * FROM hearth_live_features($live, '{}');
 CREATE OR REPLACE VIEW hearth.civil.node_status AS SELECT * FROM hearth_live_nodes($live);
 CREATE OR REPLACE VIEW hearth.civil.feed_status AS SELECT * FROM hearth_live_feeds($live);
 CREATE OR REPLACE VIEW hearth.civil.model_drift AS SELECT * FROM hearth_live_drift($live);
 CREATE OR REPLACE VIEW hearth.civil.model_groups AS SELECT * FROM hearth_live_groups($live);
 CREATE OR REPLACE VIEW hearth.civil.model_calibration AS SELECT * FROM hearth_live_calibration($live);
 CREATE OR REPLACE MACRO hearth.civil.portrait(resident) AS TABLE
-    SELECT * FROM hearth_live_portrait($live, resident);
+    SELECT unnest(hearth_portrait) FROM (SELECT hearth_live_portrait($live, '', resident) AS hearth_portrait)
+    WHERE hearth_portrait.resident_key IS NOT NULL;
 
 -- The local day of a time, or today's; local_time and utc_time are in src/database/zone.rs. What has
 -- run out today is in no view below but v_timeline, which is the past.
 CREATE OR REPLACE MACRO hearth.civil.local_day() AS hearth.civil.local_time(make_timestamp(epoch_us(now())))::DATE,
     (ts) AS hearth.civil.local_time(ts)::DATE;
+-- The start of a time's bin, as in PostgreSQL and DataFusion. Grafana groups by it. In bins of months, time_bucket
+-- ignores where in its month the origin lies.
+CREATE OR REPLACE MACRO hearth.civil.date_bin(stride, ts) AS
+    time_bucket(stride::INTERVAL, ts::TIMESTAMP, TIMESTAMP '1970-01-01'),
+    (stride, ts, origin) AS time_bucket(stride::INTERVAL,
+        ts::TIMESTAMP - (origin::TIMESTAMPTZ::TIMESTAMP - date_trunc('month', origin::TIMESTAMPTZ::TIMESTAMP)::TIMESTAMP),
+        date_trunc('month', origin::TIMESTAMPTZ::TIMESTAMP)::TIMESTAMP)
+    + (origin::TIMESTAMPTZ::TIMESTAMP - date_trunc('month', origin::TIMESTAMPTZ::TIMESTAMP)::TIMESTAMP);
 -- Years lived, as an age is counted. A birth that is known to the month only is on its first day.
 CREATE OR REPLACE MACRO hearth.civil.whole_years(born, until) AS
     year(until) - year(born) - (month(until) * 32 + day(until) < month(born) * 32 + day(born))::INT;

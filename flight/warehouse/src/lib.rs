@@ -36,11 +36,11 @@ pub use database::{
     read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
     write_parquet,
 };
-pub use database::{CHILD_NAME, Restarts, city, engine, serve_as_child, sql_type};
+pub use database::{CHILD_NAME, Restarts, city, engine, scrub, serve_as_child, sql_type};
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
 pub use flight_wire::{
-    Error, FileError, FileFault, HISTORY_HEADER, LOG_INDEX_KEY, MIN_LOG_INDEX_HEADER,
-    PURPOSE_HEADER, READ_HEADER,
+    Error, FileError, FileFault, HISTORY_HEADER, LOCAL_TIMES_KEY, LOG_INDEX_KEY,
+    MIN_LOG_INDEX_HEADER, PURPOSE_HEADER, READ_HEADER, exact,
 };
 use flight_wire::{cast, rows};
 pub use hidden::{
@@ -48,6 +48,7 @@ pub use hidden::{
 };
 pub use history::{export_history, export_history_to_peer};
 pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Ingested, Live, NodeRow};
+pub use live::{FeaturePosition, FeatureScan};
 pub use named::listed::{Listed, ListedColumns, Probe, catalogue_views, with_catalogue_views};
 pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
 pub use named::{METRICS, Template, for_columns, wants_rows};
@@ -59,8 +60,7 @@ pub use point_in_time::{
     RecordedReadings, ZONELESS_KEY, expand as expand_features_at, features_sql, take_apart,
 };
 pub use portrait::{
-    DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_batch,
-    portrait_messages, portrait_schema,
+    DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_messages, portrait_schema,
 };
 pub use predict::{Prediction, Predictor, expand as expand_predict};
 pub use redact::redact;

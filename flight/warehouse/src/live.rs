@@ -38,14 +38,8 @@ pub trait Live: Send + Sync + 'static {
         None
     }
 
-    /// The resident features of every entity.
-    fn features(&self) -> Vec<FeatureRow>;
-
-    /// The resident features in pages, from page 0 until `None`. A node that holds many entities
-    /// overrides this, so that a query never holds all of them at once.
-    fn feature_page(&self, page: usize) -> Option<Vec<FeatureRow>> {
-        (page == 0).then(|| self.features())
-    }
+    /// The next rows of `feature_current`, and the scan that goes on behind them, if there may be more.
+    fn feature_page(&self, scan: FeatureScan) -> (Vec<FeatureRow>, Option<FeatureScan>);
 
     /// What the model that reads a view gets for expired values. Without one, it is what a new model would get.
     fn expiry(&self, view: &FeatureView) -> crate::Expiry {
@@ -58,7 +52,7 @@ pub trait Live: Send + Sync + 'static {
     }
 
     /// A model, `name` or `name@version`, with the rights of the present caller.
-    fn predictor(&self, model: &str) -> Result<Box<dyn Predictor>, Error> {
+    fn predictor(&self, model: &str, _live: Option<bool>) -> Result<Box<dyn Predictor>, Error> {
         Err(Error::NotFound(format!("there is no model {model:?}")))
     }
 
@@ -113,6 +107,11 @@ pub trait Live: Send + Sync + 'static {
     /// Checks and replicates events, as every other way in does.
     async fn ingest_events(&self, _events: Vec<schema::Event>) -> Result<Ingested, Status> {
         Err(Status::unimplemented("this node takes no events"))
+    }
+
+    /// Replicates only the alarms among events whose load is refused, and counts them.
+    async fn ingest_alarms(&self, _events: Vec<schema::Event>) -> Result<u32, Status> {
+        Ok(0)
     }
 
     /// Returns once the warehouse has recorded `index`, or [`Error::Late`] after `timeout`.
@@ -183,6 +182,36 @@ pub struct Ingested {
     pub log_index: u64,
     /// The position and the reason of each that was not taken.
     pub rejected: Vec<(usize, String)>,
+}
+
+/// Which rows of `feature_current` a statement needs, and how far they have been read.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(default)]
+pub struct FeatureScan {
+    /// `None` stands for all.
+    pub views: Option<Vec<String>>,
+    /// Each once. `None` stands for all.
+    pub keys: Option<Vec<String>>,
+    /// The view that is being read. They are read in the order of their names.
+    pub view: String,
+    pub position: FeaturePosition,
+}
+
+/// Where the next page of a view's entities begins.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub enum FeaturePosition {
+    #[default]
+    Start,
+    /// After this key of the entities' register.
+    Register(String),
+    /// After this key of the claims, which count as applications.
+    Claims(String),
+    /// At this slot of the feature store, for entities that no register has.
+    Slot(usize),
+    /// After this stored key of a declared table.
+    Declared(Vec<u8>),
+    /// At this one of the wanted keys.
+    Wanted(usize),
 }
 
 /// One row of `feature_current`. The repeated words are shared, since there are millions of rows.

@@ -1,7 +1,7 @@
 //! Says in a result's schema which columns of the reports in a statement are amounts in fen.
 
 const MARK: &str = "/* in fen: ";
-const KEY: &str = "hearth.units";
+pub(crate) const KEY: &str = "hearth.units";
 
 /// A comment for the SQL of a report that has this column.
 pub fn fen_mark(column: &str) -> String {

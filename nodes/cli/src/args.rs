@@ -190,7 +190,6 @@ enum Command {
     /// The 360 portrait of a resident: as data, or as a sheet to print
     Portrait(portrait::PortraitArgs),
     /// Records who is away from home, so that their home raises no inactivity case
-    #[command(alias = "away")]
     Absence(absence::AbsenceArgs),
     /// Lists and closes the tasks that scores, cases and visits create, and sets their rules
     Task(crate::residents::task::TaskArgs),
@@ -217,7 +216,7 @@ enum Command {
     },
     /// De-identifies people: removes their names and numbers only. See also `hearth person erase`.
     Forget(forget::ForgetArgs),
-    /// Runs a SQL query.
+    /// Runs SQL, and prints the rows or writes them to a file.
     Sql(sql::SqlArgs),
     /// Recomputes every online feature value from the recorded events and compares the bits
     VerifyParity(verify_parity::VerifyParityArgs),

@@ -44,7 +44,7 @@ pub(super) struct Maker {
 }
 
 /// The tables of a district in the order in which one can be loaded, keys before what names them.
-const MAKERS: [(&str, Maker); 23] = [
+const MAKERS: [(&str, Maker); 24] = [
     ("region", Maker { entities: places::region_count, rows: places::region }),
     (
         "region_outline",
@@ -67,6 +67,7 @@ const MAKERS: [(&str, Maker); 23] = [
     ("payment_leg", Maker { entities: everybody, rows: contributions::legs }),
     ("tag", Maker { entities: everybody, rows: tags::tags }),
     ("organisation", Maker { entities: organisation::count, rows: organisation::organisation }),
+    ("organisation_place", Maker { entities: organisation::count, rows: organisation::place }),
     ("org_month", Maker { entities: organisation::count, rows: vitality::months }),
     ("cemetery", Maker { entities: organisation::count, rows: organisation::cemetery }),
     ("service_record", Maker { entities: people, rows: service::services }),

@@ -61,6 +61,7 @@ fn every_row_fits_its_table_and_every_reference_leads_somewhere() {
         ("payment_leg", "payer_key", "resident"),
         ("tag", "resident_key", "resident"),
         ("organisation", "street", "region"),
+        ("organisation_place", "org_id", "organisation"),
         ("org_month", "org_id", "organisation"),
         ("cemetery", "cem_id", "organisation"),
         ("service_record", "resident_key", "resident"),

@@ -13,6 +13,8 @@ use std::collections::BTreeSet;
 
 /// People in one answer.
 pub const FOUND_MAX: usize = 50;
+/// The same over gRPC, where a program reads a whole list. Each page is a search of its own.
+pub const LISTED_MAX: usize = schema::personal::AUDITED_PEOPLE_MAX;
 /// Words of one question.
 const WORDS_MAX: usize = 8;
 /// What stands behind the number of a building, of a staircase, and of a home.
@@ -338,7 +340,7 @@ mod tests {
                 ],
             ),
         ];
-        let mut state = State::new();
+        let mut state = State::founded();
         let at = At { index: 1, term: 1, time_us: 1_790_000_000_000_000 };
         state.apply(at, &commands.map(|command| command.encode())).unwrap();
         state

@@ -31,7 +31,7 @@ mod visit_rule;
 pub use absences::absence;
 pub use care::help_needed;
 pub use devices::{DEVICE_STATES, device, full_battery};
-pub use find::{FOUND_MAX, Search};
+pub use find::{FOUND_MAX, LISTED_MAX, Search};
 pub use gather::{Explain, head, of};
 pub use message::{health, message, occupant, occupants_text, person};
 pub use pdf::LetterFile;

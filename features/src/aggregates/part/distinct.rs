@@ -19,6 +19,11 @@ pub(crate) struct Distinct {
 }
 
 impl Distinct {
+    /// Of different hashes in rising order.
+    pub(crate) fn of_sorted(hashes: impl Iterator<Item = u32>) -> Self {
+        Self { start_min: 0, hashes: hashes.take(KEPT).collect() }
+    }
+
     pub(crate) fn count(&self) -> f64 {
         match self.hashes.last() {
             Some(largest) if self.hashes.len() >= KEPT => {
@@ -30,7 +35,7 @@ impl Distinct {
 }
 
 /// The finalizer of SplitMix64, its upper half.
-pub(super) fn hash(value: i64) -> u32 {
+pub(crate) fn hash(value: i64) -> u32 {
     let mut bits = (value as u64).wrapping_add(0x9e37_79b9_7f4a_7c15);
     bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -30,6 +30,11 @@ fn micros_of(bucket: i64) -> i64 {
     bucket.signum() * (bucket.abs() - decade * PER_DECADE) * 10_i64.pow(decade as u32)
 }
 
+/// A value as a histogram has it.
+pub(crate) fn rounded(micros: i64) -> i64 {
+    micros_of(bucket_of(micros))
+}
+
 /// Interpolates linearly between the nearest ranks, as NumPy does. Each value is in millionths and has a count.
 pub(crate) fn percentile(mut values: Vec<(i64, u64)>, percent: u8) -> Option<f64> {
     values.sort_unstable();

@@ -15,12 +15,12 @@ mod values;
 
 pub(crate) use devices::Devices;
 pub use devices::{DEVICES_MAX, DeviceId, DeviceReading};
-pub(crate) use distinct::Distinct;
+pub(crate) use distinct::{Distinct, hash};
 pub use episodes::EPISODE_GAP_US;
 pub(crate) use episodes::{Episodes, Span, join_spans};
 pub(crate) use first::First;
 pub(crate) use gaps::{Gaps, gap_max_s};
-pub(crate) use histogram::{Histogram, percentile};
+pub(crate) use histogram::{Histogram, percentile, rounded};
 pub(crate) use hours::{Hours, Profile};
 pub use ranked::{NEWEST_MAX, SAMPLE_MAX};
 pub(crate) use ranked::{Newest, Sample};

@@ -6,7 +6,7 @@ use super::{
     live_sources::{From, Taken, column_of, schema_of, taken},
     live_tables::Source,
 };
-use crate::{Error, FeedRow, Live};
+use crate::{FeatureScan, FeedRow, Live};
 
 pub(super) struct FeedTable;
 
@@ -38,8 +38,8 @@ impl Source for FeedTable {
         schema_of(FEED)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<FeedRow>>, Error> {
-        Ok((page == 0).then(|| live.feeds()))
+    fn page(live: &dyn Live, _: FeatureScan) -> (Vec<FeedRow>, Option<FeatureScan>) {
+        (live.feeds(), None)
     }
 
     fn column(rows: &[FeedRow], at: usize) -> ArrayRef {

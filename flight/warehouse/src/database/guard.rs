@@ -18,6 +18,7 @@ use super::{
     deep::too_deep,
     lexer::{Token, tokens, trimmed},
     open::one_line,
+    portrait_function::FUNCTION as PORTRAITS,
     predict_function::Registered,
     scoped::{Scoped, Touched},
 };
@@ -109,6 +110,13 @@ impl Checked {
     #[must_use]
     pub fn with_models(self, models: Vec<Registered>) -> Self {
         Self { models, ..self }
+    }
+
+    /// Refuses a statement that does more with a hidden column than select it. Only a report may, because it withholds
+    /// the results.
+    pub fn without_hidden_inputs(self) -> Result<Self, Error> {
+        self.scoped().map_or(Ok(()), Scoped::check_inputs)?;
+        Ok(self)
     }
 
     /// The text as it was sent.
@@ -248,6 +256,10 @@ pub(super) fn check(connection: &Connection, sql: &str) -> Result<(Checked, Stri
                 "the table function {name} cannot be used here{hint}"
             )));
         }
+    }
+    // It would show a portrait without the caller's rights, and without an entry in the audit log.
+    if parsed.json.to_lowercase().contains(&format!("\"function_name\":\"{PORTRAITS}\"")) {
+        return Err(Error::Query(format!("{PORTRAITS} is internal; write FROM portrait(key)")));
     }
     // DuckDB takes the name of a table that it does not know for that of a file.
     if parsed.tables.contains('/') && parsed.tables.to_lowercase().contains("parquet") {

@@ -87,8 +87,12 @@ macro_rules! callbacks {
 }
 
 callbacks! {
-    fn page(request: live_tables::PageRequest) -> Option<Encoded> {
+    fn page(request: live_tables::PageRequest) -> live_tables::Page {
         request.answer()
+    }
+
+    fn portraits(id: u64, handle: String, keys: Vec<String>) -> Encoded {
+        super::portrait_function::answer(id, &handle, &keys)
     }
 
     fn special_days(id: u64) -> BTreeMap<i32, bool> {

@@ -1,17 +1,16 @@
-//! What the live tables hold: features, nodes, one portrait.
+//! What the live tables hold: features and nodes.
 
 use std::sync::Arc;
 
 use arrow::{
     array::{
-        ArrayRef, BooleanArray, Float64Array, Int64Array, RecordBatch, StringArray,
-        TimestampMicrosecondArray, new_empty_array,
+        ArrayRef, BooleanArray, Float64Array, Int64Array, StringArray, TimestampMicrosecondArray,
     },
     datatypes::{DataType, Field, Schema, SchemaRef, TimeUnit},
 };
 
-use super::{live_tables::Source, scoped::find_portrait};
-use crate::{Error, FeatureRow, Live, NodeRow, portrait_batch, portrait_schema};
+use super::live_tables::Source;
+use crate::{FeatureRow, FeatureScan, Live, NodeRow};
 
 const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);
 
@@ -80,13 +79,14 @@ const FEATURE: &[Taken<FeatureRow>] = &[
 impl Source for FeatureTable {
     type Row = FeatureRow;
     const FUNCTION: &'static str = "hearth_live_features";
+    const IS_FILTERED: bool = true;
 
     fn schema() -> SchemaRef {
         schema_of(FEATURE)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<FeatureRow>>, Error> {
-        Ok(live.feature_page(page))
+    fn page(live: &dyn Live, scan: FeatureScan) -> (Vec<FeatureRow>, Option<FeatureScan>) {
+        live.feature_page(scan)
     }
 
     fn column(rows: &[FeatureRow], at: usize) -> ArrayRef {
@@ -122,37 +122,11 @@ impl Source for NodeTable {
         schema_of(NODE)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<NodeRow>>, Error> {
-        Ok((page == 0).then(|| live.nodes()))
+    fn page(live: &dyn Live, _: FeatureScan) -> (Vec<NodeRow>, Option<FeatureScan>) {
+        (live.nodes(), None)
     }
 
     fn column(rows: &[NodeRow], at: usize) -> ArrayRef {
         column_of(&NODE[at], rows)
-    }
-}
-
-/// Its one row is a batch already.
-pub(super) struct PortraitTable;
-
-impl Source for PortraitTable {
-    type Row = RecordBatch;
-    const FUNCTION: &'static str = "hearth_live_portrait";
-    const KEYED: bool = true;
-
-    fn schema() -> SchemaRef {
-        portrait_schema()
-    }
-
-    fn page(live: &dyn Live, key: &str, page: usize) -> Result<Option<Vec<RecordBatch>>, Error> {
-        if page > 0 {
-            return Ok(None);
-        }
-        let Some(found) = find_portrait(live, key) else { return Ok(None) };
-        Ok(Some(vec![portrait_batch(Some(&found), live.log_index())?]))
-    }
-
-    fn column(rows: &[RecordBatch], at: usize) -> ArrayRef {
-        let empty = || new_empty_array(Self::schema().field(at).data_type());
-        rows.first().map_or_else(empty, |batch| Arc::clone(batch.column(at)))
     }
 }

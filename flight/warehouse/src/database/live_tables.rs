@@ -21,21 +21,22 @@ use super::feed_source::FeedTable;
 use super::held::CHUNK_ROWS;
 use super::host;
 use super::live_lists;
-use super::live_sources::{FeatureTable, NodeTable, PortraitTable};
+use super::live_sources::{FeatureTable, NodeTable};
 use super::watch_sources::{CalibrationTable, DriftTable, GroupTable};
 use super::wire::Encoded;
-use crate::{Error, Live};
+use crate::{Error, FeatureScan, Live};
 
 macro_rules! tables {
     ($($source:ty),*) => {
         pub(super) fn register(connection: &Connection) -> duckdb::Result<()> {
             $(register_table::<LiveTable<$source>>(connection, <$source>::FUNCTION)?;)*
+            super::portrait_function::register(connection)?;
             live_lists::register(connection)
         }
 
         impl PageRequest {
-            /// Runs in the node. `None` after the last page.
-            pub(super) fn answer(self) -> Result<Option<Encoded>, Error> {
+            /// Runs in the node.
+            pub(super) fn answer(self) -> Result<Page, Error> {
                 match self.function.as_str() {
                     $(<$source>::FUNCTION => self.answer_from::<$source>(),)*
                     other => Err(Error::Internal(format!("there is no live table {other}"))),
@@ -45,25 +46,17 @@ macro_rules! tables {
     };
 }
 
-tables!(
-    FeatureTable,
-    NodeTable,
-    PortraitTable,
-    FeedTable,
-    DriftTable,
-    GroupTable,
-    CalibrationTable
-);
+tables!(FeatureTable, NodeTable, FeedTable, DriftTable, GroupTable, CalibrationTable);
 
 /// What one of the functions gives: its columns, and its rows page by page.
 pub(super) trait Source: Send + Sync + 'static {
     type Row;
     const FUNCTION: &'static str;
-    /// Whether a resident's key follows the number.
-    const KEYED: bool = false;
+    /// Whether a [`FeatureScan`] follows the number, as JSON.
+    const IS_FILTERED: bool = false;
     fn schema() -> SchemaRef;
-    /// The rows of a page; `None` after the last.
-    fn page(live: &dyn Live, key: &str, page: usize) -> Result<Option<Vec<Self::Row>>, Error>;
+    /// The rows of a page, and where the next one begins. Only features have more than one.
+    fn page(live: &dyn Live, scan: FeatureScan) -> (Vec<Self::Row>, Option<FeatureScan>);
     /// One column of some rows.
     fn column(rows: &[Self::Row], at: usize) -> ArrayRef;
 }
@@ -72,19 +65,23 @@ pub(super) trait Source: Send + Sync + 'static {
 pub(super) struct PageRequest {
     function: String,
     host: u64,
-    key: String,
     columns: Vec<usize>,
-    page: usize,
+    scan: FeatureScan,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Page {
+    rows: Encoded,
+    next: Option<FeatureScan>,
 }
 
 impl PageRequest {
-    fn answer_from<S: Source>(&self) -> Result<Option<Encoded>, Error> {
-        let live = host::live_of(self.host)?;
-        let Some(rows) = S::page(live.as_ref(), &self.key, self.page)? else { return Ok(None) };
+    fn answer_from<S: Source>(self) -> Result<Page, Error> {
+        let (rows, next) = S::page(host::live_of(self.host)?.as_ref(), self.scan);
         let width = S::schema().fields().len();
         let columns = self.columns.iter().filter(|at| **at < width);
         let arrays = columns.map(|at| S::column(&rows, *at)).collect();
-        Ok(Some(Encoded::of(&batch_of(arrays, rows.len())?)?))
+        Ok(Page { rows: Encoded::of(&batch_of(arrays, rows.len())?)?, next })
     }
 }
 
@@ -102,14 +99,16 @@ struct LiveTable<S>(std::marker::PhantomData<S>);
 /// Where a scan stands: the wanted columns, the next page, and what is left of the present one.
 struct Scan {
     columns: Vec<usize>,
-    next_page: usize,
+    /// `None` before the first page, which the bound request has.
+    next: Option<FeatureScan>,
+    is_over: bool,
     rest: RecordBatch,
 }
 
 impl<S: Source> TableFunction for LiveTable<S> {
     type Scan = Mutex<Scan>;
     type Bound = PageRequest;
-    const PARAMETERS: &'static [LogicalTypeId] = if S::KEYED {
+    const PARAMETERS: &'static [LogicalTypeId] = if S::IS_FILTERED {
         &[LogicalTypeId::Bigint, LogicalTypeId::Varchar]
     } else {
         &[LogicalTypeId::Bigint]
@@ -117,14 +116,12 @@ impl<S: Source> TableFunction for LiveTable<S> {
 
     fn bind(bind: &BindInfo, arguments: &Arguments) -> Result<PageRequest, Failure> {
         add_columns(bind, &S::schema())?;
-        // Nobody has the empty key, so NULL gives no row.
-        let (host, key) = (arguments.number(0)?, arguments.text(1).unwrap_or_default());
+        let scan = arguments.text(1).map(|json| serde_json::from_str(&json)).transpose()?;
         Ok(PageRequest {
             function: S::FUNCTION.to_owned(),
-            host,
-            key,
+            host: arguments.number(0)?,
             columns: Vec::new(),
-            page: 0,
+            scan: scan.unwrap_or_default(),
         })
     }
 
@@ -132,7 +129,7 @@ impl<S: Source> TableFunction for LiveTable<S> {
         let columns = info.get_column_indices().into_iter();
         let columns = columns.map(|at| usize::try_from(at).unwrap_or(usize::MAX)).collect();
         let rest = RecordBatch::new_empty(Arc::new(Schema::empty()));
-        Mutex::new(Scan { columns, next_page: 0, rest })
+        Mutex::new(Scan { columns, next: None, is_over: false, rest })
     }
 
     fn read(
@@ -142,13 +139,19 @@ impl<S: Source> TableFunction for LiveTable<S> {
     ) -> Result<(), Failure> {
         let mut scan = scan.lock();
         while scan.rest.num_rows() == 0 {
-            let (columns, page) = (scan.columns.clone(), scan.next_page);
-            let Some(page) = host::page(PageRequest { columns, page, ..bound.clone() })? else {
+            if scan.is_over {
                 output.set_len(0);
                 return Ok(());
-            };
-            scan.next_page += 1;
-            scan.rest = page.batch()?;
+            }
+            let page = host::page(PageRequest {
+                function: bound.function.clone(),
+                host: bound.host,
+                columns: scan.columns.clone(),
+                scan: scan.next.take().unwrap_or_else(|| bound.scan.clone()),
+            })?;
+            scan.is_over = page.next.is_none();
+            scan.next = page.next;
+            scan.rest = page.rows.batch()?;
         }
         let (left, width) = (scan.rest.num_rows(), S::schema().fields().len());
         let rows = left.min(CHUNK_ROWS);

@@ -145,6 +145,7 @@ impl Database {
         live_tables::register(&connection).map_err(classify)?;
         let local_time = LocalTime::register(&connection).map_err(classify)?;
         predict_function::register(&connection).map_err(classify)?;
+        super::sweep_function::register(&connection).map_err(classify)?;
         planning_functions::register(&connection, id).map_err(classify)?;
         let lake = Lake::open(&connection, lake_dir, file, id).map_err(classify)?;
         let known = opening.relations.clone().filter(|_| existed);

@@ -1,5 +1,7 @@
 //! Read-only access to the warehouse, as an analyst has it.
 
+mod constant;
+
 use std::sync::{Arc, atomic::Ordering};
 
 use arrow::datatypes::{DataType, SchemaRef};

@@ -6,7 +6,7 @@ use super::{
     live_sources::{From, Taken, column_of, schema_of, taken},
     live_tables::Source,
 };
-use crate::{CalibrationRow, DriftRow, Error, GroupRow, Live};
+use crate::{CalibrationRow, DriftRow, FeatureScan, GroupRow, Live};
 
 pub(super) struct DriftTable;
 
@@ -34,8 +34,8 @@ impl Source for DriftTable {
         schema_of(DRIFT)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<DriftRow>>, Error> {
-        Ok((page == 0).then(|| live.model_drift()))
+    fn page(live: &dyn Live, _: FeatureScan) -> (Vec<DriftRow>, Option<FeatureScan>) {
+        (live.model_drift(), None)
     }
 
     fn column(rows: &[DriftRow], at: usize) -> ArrayRef {
@@ -67,8 +67,8 @@ impl Source for GroupTable {
         schema_of(GROUP)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<GroupRow>>, Error> {
-        Ok((page == 0).then(|| live.model_groups()))
+    fn page(live: &dyn Live, _: FeatureScan) -> (Vec<GroupRow>, Option<FeatureScan>) {
+        (live.model_groups(), None)
     }
 
     fn column(rows: &[GroupRow], at: usize) -> ArrayRef {
@@ -99,8 +99,8 @@ impl Source for CalibrationTable {
         schema_of(CALIBRATION)
     }
 
-    fn page(live: &dyn Live, _: &str, page: usize) -> Result<Option<Vec<CalibrationRow>>, Error> {
-        Ok((page == 0).then(|| live.model_calibration()))
+    fn page(live: &dyn Live, _: FeatureScan) -> (Vec<CalibrationRow>, Option<FeatureScan>) {
+        (live.model_calibration(), None)
     }
 
     fn column(rows: &[CalibrationRow], at: usize) -> ArrayRef {

@@ -74,7 +74,7 @@ impl Chronicles {
             Aggregate::Max => ("max", units(&made)),
             Aggregate::Last => ("last", Packed::value_of(&made)),
             Aggregate::Percentile(percent) => {
-                ("list", super::statistics::percentile(&made, percent, "x"))
+                ("list", super::statistics::percentile(&made, percent))
             }
             // The only one that is left: a view with another one is refused.
             _ => ("count", format!("CAST(a.at_us - {newest} AS DOUBLE) / 1e6")),

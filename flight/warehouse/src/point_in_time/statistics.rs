@@ -1,10 +1,11 @@
-//! The aggregates that need more than sums: squares, distinct values, gaps, hours of the day, trends. Whole
-//! numbers are added up as the online store adds them, and rounded where it rounds.
+//! The aggregates that need more than sums. Those about hours of the day are computed here, the others by a sweep.
+//! Whole numbers are added up as the online store adds them, and rounded where it rounds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use features::{Aggregate, SAMPLE_MAX, Window};
+use features::aggregates::sweep::Sweep;
+use features::{Aggregate, Window};
 use schema::KindName;
 use schema::calendar::HOUR_US;
 use schema::sql::identifier;
@@ -13,14 +14,12 @@ use super::{
     clock::Clock,
     filters::{is_any_of, is_of},
     rhythm::Rhythms,
-    windows::{Packed, start_of, units},
+    sweeps::Sweeps,
+    windows::{start_of, units},
 };
 
 /// The last whole hour of the clock, of one kind (or of all) in one window.
 type Profile = (Option<KindName>, Window);
-
-/// Distinct values are counted one by one up to so many, then estimated.
-const DISTINCT_KEPT: u64 = 64;
 
 /// What a view reads beside the simple windows.
 #[derive(Default)]
@@ -32,6 +31,7 @@ pub(super) struct Statistics {
     read: BTreeSet<Profile>,
     profiles: Vec<Profile>,
     rhythms: Rhythms,
+    sweeps: Sweeps,
 }
 
 impl Statistics {
@@ -42,87 +42,34 @@ impl Statistics {
         aggregate: Aggregate,
         hour: Option<u8>,
     ) -> String {
-        let mut column = |what: &str, of: &str| self.column((kind, window), what, of);
         match aggregate {
-            Aggregate::Variance | Aggregate::Std => {
-                let n = column("n", "count(*)");
-                let sum = column("sum", "sum(micros::HUGEINT)");
-                let squares = column("squares", "sum(micros::HUGEINT * micros)");
-                let spread = difference_of_products((&n, &squares), (&sum, &sum));
-                let variance =
-                    format!("({spread} / CAST({n}::HUGEINT * ({n} - 1) AS DOUBLE) / 1e12)");
-                let value = if aggregate == Aggregate::Std {
-                    format!("sqrt({variance})")
-                } else {
-                    variance
-                };
-                format!("CASE WHEN {n} > 1 THEN {value} END")
-            }
-            Aggregate::First => {
-                let first = column("first", &format!("min({})", Packed::of_columns()));
-                Packed::value_of(&first)
-            }
-            Aggregate::Distinct => {
-                let hashes = column("hashes", &format!("list(DISTINCT {})", hash("micros")));
-                let sorted = format!("list_sort({hashes})");
-                let kept = DISTINCT_KEPT;
-                format!(
-                    "CASE WHEN coalesce(len({hashes}), 0) < {kept} THEN CAST(coalesce(len({hashes}), 0) AS DOUBLE) \
-                     ELSE {}.0 * 4294967296.0 / (CAST({sorted}[{kept}] AS DOUBLE) + 1.0) END",
-                    kept - 1
-                )
-            }
-            Aggregate::GapMaxS => {
-                let slot_us = window.slot_s() * 1_000_000;
-                let slots = column("slots", &format!("list(DISTINCT us // {slot_us})"));
-                format!(
-                    "CAST(list_max(list_transform(list_sort({slots})[2:], \
-                     lambda slot, nth: slot - list_sort({slots})[nth])) * {} AS DOUBLE)",
-                    window.slot_s()
-                )
-            }
+            _ if Sweep::computes(aggregate) => self.sweeps.make(kind, window, aggregate),
             _ if aggregate.is_rhythm() => self.rhythms.make(kind, aggregate),
             Aggregate::HourShare => {
-                let n = column("n", "count(*)");
+                let n = self.count((kind, window), "n", "");
                 let step_us = if window.tier() == Window::D365 { window.hop_us() } else { HOUR_US };
                 let offset_h = self.clock.offset_h(&format!("us - us % {step_us}"));
-                let of = self.filtered(
+                let of = self.count(
                     (kind, window),
                     &format!("hour {}", hour.unwrap_or(0)),
-                    "count(*)",
                     &format!("(us // 3600000000 + {offset_h}) % 24 = {}", hour.unwrap_or(0)),
                 );
                 format!("CAST({of} AS DOUBLE) / CAST(nullif({n}, 0) AS DOUBLE)")
             }
             Aggregate::HourMean | Aggregate::HourZ => self.profile((kind, window), aggregate),
-            Aggregate::Percentile(percent) => {
-                percentile(&column("all", "list(micros)"), percent, ROUNDED)
-            }
-            Aggregate::Quantile(percent) => quantile(&mut column, percent),
-            Aggregate::NthLast(nth) => nth_last(&mut column, nth),
-            Aggregate::TrendPerDay => trend(&mut column),
             _ => "CAST(NULL AS DOUBLE)".to_owned(),
         }
     }
 
-    fn column(&mut self, of: (Option<KindName>, Window), what: &str, made: &str) -> String {
-        self.filtered(of, what, made, "")
-    }
-
-    fn filtered(
-        &mut self,
-        (kind, window): (Option<KindName>, Window),
-        what: &str,
-        made: &str,
-        more: &str,
-    ) -> String {
+    /// How many readings of a window meet the test `more`.
+    fn count(&mut self, (kind, window): Profile, what: &str, more: &str) -> String {
         let name = format!("{} {window} {what}", kind.as_ref().map_or("any", KindName::as_str));
         let mut only = format!("in_{window} AND {}", is_of(kind));
         if !more.is_empty() {
             let _ = write!(only, " AND {more}");
         }
         self.read.insert((kind, window));
-        self.columns.insert(name.clone(), format!("{made} FILTER ({only})"));
+        self.columns.insert(name.clone(), format!("count(*) FILTER ({only})"));
         format!("m.{}", identifier(&name))
     }
 
@@ -154,7 +101,7 @@ impl Statistics {
         let Some(period_us) = windows.iter().map(|it| it.length_us()).max() else { return };
         let starts: Vec<String> = windows.iter().map(|it| start_of(*it, "at_us")).collect();
         let (start, kinds) = (starts.join(", "), is_any_of(self.read.iter().map(|it| &it.0)));
-        sql.push_str(",\nhearth_windowed AS NOT MATERIALIZED (SELECT ask, at_us, kind, us, micros");
+        sql.push_str(",\nhearth_windowed AS NOT MATERIALIZED (SELECT ask, at_us, kind, us");
         for (window, start) in windows.iter().zip(&starts) {
             let _ = write!(sql, ", us >= {start} AS in_{window}");
         }
@@ -171,6 +118,7 @@ impl Statistics {
     /// Adds `hearth_more`, a row of the list, and a table for each profile.
     pub(super) fn write(&self, sql: &mut String) {
         self.rhythms.write(sql);
+        self.sweeps.write(sql);
         self.write_pairs(sql);
         if !self.columns.is_empty() {
             sql.push_str(",\nhearth_more AS (SELECT ask");
@@ -209,6 +157,7 @@ impl Statistics {
 
     pub(super) fn join(&self, sql: &mut String) {
         self.rhythms.join(sql);
+        self.sweeps.join(sql);
         if !self.columns.is_empty() {
             sql.push_str(" LEFT JOIN hearth_more AS m ON m.ask = a.ask");
         }
@@ -218,103 +167,14 @@ impl Statistics {
     }
 }
 
-/// `x` to three significant digits, with halves away from zero.
-const ROUNDED: &str = "round(x, least(3 - length(CAST(abs(x) AS VARCHAR)), 0)::INTEGER)";
-
-/// Interpolates between the two nearest ranks of a list of millionths. `value` is what each of them, `x`, counts as.
-pub(super) fn percentile(list: &str, percent: u8, value: &str) -> String {
+/// Interpolates between the two nearest ranks of a list of millionths.
+pub(super) fn percentile(list: &str, percent: u8) -> String {
     let position = format!("(greatest(list_count({list}) - 1, 0) * {percent})");
     let nearest = format!(
         "list_select(list_sort({list}), [{position} // 100 + 1, ({position} + 99) // 100 + 1])"
     );
     let weighted = format!(
-        "list_transform({nearest}, lambda x, nth: ({value})::HUGEINT * if(nth = 1, 100 - {position} % 100, {position} % 100))"
+        "list_transform({nearest}, lambda x, nth: x::HUGEINT * if(nth = 1, 100 - {position} % 100, {position} % 100))"
     );
     format!("{} / 100", units(&format!("list_sum({weighted})")))
-}
-
-/// The percentile of the readings, or of the online store's sample of them.
-fn quantile(column: &mut impl FnMut(&str, &str) -> String, percent: u8) -> String {
-    let (all, rank) =
-        (column("readings", "list({'us': us, 'micros': micros})"), hash("(r.us + r.micros)"));
-    let ranked = format!("list_sort(list_transform({all}, lambda r: [{rank}::BIGINT, r.micros]))");
-    let sample = format!(
-        "CASE WHEN len({all}) <= {SAMPLE_MAX} THEN list_transform({all}, lambda r: r.micros) \
-         ELSE list_transform({ranked}[:{SAMPLE_MAX}], lambda r: r[2]) END"
-    );
-    // A list of one keeps the sample from being written several times.
-    format!("list_transform([{sample}], lambda kept: {})[1]", percentile("kept", percent, "x"))
-}
-
-fn nth_last(column: &mut impl FnMut(&str, &str) -> String, nth: u8) -> String {
-    // A power of two lets several features share one list, which is not much longer than they need.
-    let kept = nth.next_power_of_two().max(8);
-    let newest =
-        column(&format!("newest {kept}"), &format!("max({}, {kept})", Packed::of_columns()));
-    Packed::value_of(&format!("{newest}[{nth}]"))
-}
-
-/// Slope of the least-squares line a day, over whole seconds.
-fn trend(column: &mut impl FnMut(&str, &str) -> String) -> String {
-    const T: &str = "((us - us % 1000000) // 1000000 - 631152000)::HUGEINT";
-    let n = column("n", "count(*)");
-    let times = column("times", &format!("sum({T})"));
-    let squared = column("times squared", &format!("sum({T} * {T})"));
-    let values = column("values", "sum(micros::HUGEINT)");
-    let products = column("products", &format!("sum({T} * micros)"));
-    let over = difference_of_products((&n, &products), (&times, &values));
-    let under = difference_of_products((&n, &squared), (&times, &times));
-    format!("CASE WHEN {under} > 0 THEN {over} / {under} * 86400.0 / 1e6 END")
-}
-
-/// `a * b - c * d`, rounded once. Where 128 bits do not hold it, the digits are put together.
-fn difference_of_products((a, b): (&str, &str), (c, d): (&str, &str)) -> String {
-    let (a, b, c, d) = (
-        format!("{a}::HUGEINT"),
-        format!("{b}::HUGEINT"),
-        format!("{c}::HUGEINT"),
-        format!("{d}::HUGEINT"),
-    );
-    format!(
-        "CAST(coalesce(CAST(TRY({a} * {b} - {c} * {d}) AS VARCHAR), \
-         CAST({} + -({}) AS VARCHAR)) AS DOUBLE)",
-        wide_product(&a, &b),
-        wide_product(&c, &d)
-    )
-}
-
-/// A product of any size, by halves of eighteen digits.
-fn wide_product(a: &str, b: &str) -> String {
-    const HALF: &str = "1000000000000000000::HUGEINT";
-    let (a1, a0) = (format!("({a} // {HALF})"), format!("({a} % {HALF})"));
-    let (b1, b0) = (format!("({b} // {HALF})"), format!("({b} % {HALF})"));
-    let digits = |product: &str, zeros: usize| {
-        format!("CAST(CAST({product} AS VARCHAR) || '{}' AS BIGNUM)", "0".repeat(zeros))
-    };
-    format!(
-        "({} + {} + {} + {})",
-        digits(&format!("({a1} * {b1})"), 36),
-        digits(&format!("({a1} * {b0})"), 18),
-        digits(&format!("({a0} * {b1})"), 18),
-        digits(&format!("({a0} * {b0})"), 0)
-    )
-}
-
-/// The upper half of SplitMix64's finalizer, in arithmetic that wraps at 2^64.
-fn hash(value: &str) -> String {
-    const WRAP: &str = "18446744073709551616::UHUGEINT";
-    let unsigned = format!(
-        "(CASE WHEN {value} < 0 THEN ({value}::HUGEINT + 18446744073709551616::HUGEINT)::UHUGEINT \
-         ELSE {value}::UHUGEINT END)"
-    );
-    let seeded = format!("(({unsigned} + 11400714819323198485::UHUGEINT) % {WRAP})::UBIGINT");
-    let mixed = |bits: &str, shift: u32, factor: &str| {
-        // A list of one keeps what it is made of from being written twice.
-        format!(
-            "list_transform([{bits}], lambda b: ((xor(b, b >> {shift})::UHUGEINT * {factor}::UHUGEINT) % {WRAP})::UBIGINT)[1]"
-        )
-    };
-    let once = mixed(&seeded, 30, "13787848793156543929");
-    let twice = mixed(&once, 27, "10723151780598845931");
-    format!("list_transform([{twice}], lambda b: xor(b, b >> 31) >> 32)[1]")
 }

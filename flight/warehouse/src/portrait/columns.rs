@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 use schema::table::Cell;
 use schema::{Class, civil};
 
-use super::ipc::{Value, encode_row};
+use super::ipc::{Value, encode_rows};
 use super::{Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, hidden_columns};
 use crate::{
     Error, HIDDEN_COLUMNS_KEY, LOG_INDEX_KEY,
@@ -135,11 +135,17 @@ pub fn portrait_schema() -> SchemaRef {
     Arc::clone(&SCHEMA)
 }
 
-/// A portrait as one row, or no row where there is nobody; the schema says which index it was read at.
-pub fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<RecordBatch, Error> {
+/// So many portraits make a message of about 2 MiB. Clients in Go refuse more than 16 MiB.
+pub(crate) const BATCH_PORTRAITS: usize = 256;
+
+/// A row for each portrait, and one of NULLs for each that is missing.
+pub(crate) fn portraits_batch<'a>(
+    portraits: impl Iterator<Item = Option<&'a Portrait>>,
+    log_index: u64,
+) -> Result<RecordBatch, Error> {
     let schema = with_log_index(&SCHEMA, log_index);
-    let Some(portrait) = portrait else { return Ok(RecordBatch::new_empty(schema)) };
-    let EncodedData { ipc_message, arrow_data } = encode_row(SCHEMA.fields(), &row(portrait))?;
+    let rows: Vec<Value<'_>> = portraits.map(|it| it.map(row).into()).collect();
+    let EncodedData { ipc_message, arrow_data } = encode_rows(SCHEMA.fields(), &rows)?;
     let message = root_as_message(&ipc_message).ok();
     let (batch, version) = message
         .and_then(|it| Some((it.header_as_record_batch()?, it.version())))
@@ -147,15 +153,18 @@ pub fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<Rec
     Ok(read_record_batch(&arrow_data.into(), batch, schema, &HashMap::new(), None, &version)?)
 }
 
-/// The same as messages of Arrow's IPC format: the schema, and the row if there is one.
+/// Portraits as messages of Arrow's IPC format: the schema, and batches of rows if there are any.
 pub fn portrait_messages(
-    portrait: Option<&Portrait>,
+    portraits: &[Portrait],
     log_index: u64,
 ) -> Result<Vec<EncodedData>, Error> {
-    let row = portrait.map(|portrait| encode_row(SCHEMA.fields(), &row(portrait))).transpose()?;
-    let ipc_message = schema_message(log_index, portrait.and_then(|it| it.hidden_above));
-    let schema = EncodedData { ipc_message, arrow_data: Vec::new() };
-    Ok([schema].into_iter().chain(row).collect())
+    let hidden_above = portraits.iter().filter_map(|it| it.hidden_above).min();
+    let ipc_message = schema_message(log_index, hidden_above);
+    let mut messages = vec![EncodedData { ipc_message, arrow_data: Vec::new() }];
+    for batch in portraits.chunks(BATCH_PORTRAITS) {
+        messages.push(encode_rows(SCHEMA.fields(), &batch.iter().map(row).collect::<Vec<_>>())?);
+    }
+    Ok(messages)
 }
 
 /// The schema is encoded once for each class and length of the log index, whose digits are then written into a copy.
@@ -274,6 +283,10 @@ mod tests {
     use super::*;
     use crate::rows_to_batch;
 
+    fn portrait_batch(portrait: Option<&Portrait>, log_index: u64) -> Result<RecordBatch, Error> {
+        portraits_batch(portrait.into_iter().map(Some), log_index)
+    }
+
     fn blank(table: &str, key: &str) -> Vec<Cell> {
         let mut row = vec![Cell::Null; civil::table(table).unwrap().columns.len()];
         row[0] = Cell::text(key);
@@ -326,7 +339,7 @@ mod tests {
     #[test]
     fn each_schema_message_has_its_own_log_index() {
         for index in [0, 7, 10, 99, 3, 1_234_567, u64::MAX] {
-            let messages = portrait_messages(None, index).unwrap();
+            let messages = portrait_messages(&[], index).unwrap();
             let [only] = messages.as_slice() else { panic!("nobody has no row") };
             let schema = root_as_message(&only.ipc_message).unwrap().header_as_schema().unwrap();
             assert_eq!(fb_to_schema(schema), *with_log_index(&SCHEMA, index));
@@ -359,5 +372,9 @@ mod tests {
         assert_eq!(devices.len(), 2);
         assert!(batch.column_by_name("dwelling").unwrap().is_null(0));
         assert_eq!(portrait_batch(None, 7).unwrap().num_rows(), 0);
+        let three =
+            portraits_batch([Some(&portrait), None, Some(&portrait)].into_iter(), 7).unwrap();
+        assert!(three.columns().iter().all(|column| column.is_null(1)));
+        assert_eq!(three.slice(2, 1), batch);
     }
 }

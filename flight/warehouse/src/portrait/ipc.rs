@@ -1,4 +1,4 @@
-//! Writes one nested row as a record batch message of Arrow's IPC format.
+//! Writes nested rows as a record batch message of Arrow's IPC format.
 //!
 //! A portrait has some 250 columns of a few values each. Building an array for each and handing it to Arrow's writer
 //! costs many times what the values do.
@@ -178,20 +178,20 @@ fn misfit(kind: &DataType) -> Error {
     Error::Internal(format!("a value of a portrait does not fit its column of {kind}"))
 }
 
-/// The message of a batch with one row.
-pub(super) fn encode_row(fields: &Fields, row: &Value<'_>) -> Result<EncodedData, Error> {
+/// The message of a batch with these rows.
+pub(super) fn encode_rows(fields: &Fields, rows: &[Value<'_>]) -> Result<EncodedData, Error> {
     // Sized for a usual portrait, so that nothing is copied as they grow.
     let mut writer = Writer {
         nodes: Vec::with_capacity(320),
         buffers: Vec::with_capacity(800),
-        body: Vec::with_capacity(8 << 10),
+        body: Vec::with_capacity(rows.len() * (8 << 10)),
     };
-    writer.fields(fields, &[row])?;
+    writer.fields(fields, &rows.iter().collect::<Vec<_>>())?;
     let Writer { nodes, buffers, body } = writer;
     let room = size_of_val(nodes.as_slice()) + size_of_val(buffers.as_slice()) + 256;
     let mut header = FlatBufferBuilder::with_capacity(room);
     let batch = ipc::RecordBatchArgs {
-        length: 1,
+        length: rows.len() as i64,
         nodes: Some(header.create_vector(&nodes)),
         buffers: Some(header.create_vector(&buffers)),
         ..ipc::RecordBatchArgs::default()

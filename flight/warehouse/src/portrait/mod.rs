@@ -5,7 +5,8 @@ mod ipc;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use columns::{portrait_batch, portrait_messages, portrait_schema};
+pub(crate) use columns::{BATCH_PORTRAITS, portraits_batch};
+pub use columns::{portrait_messages, portrait_schema};
 use schema::dictionary::class;
 use schema::table::Cell;
 use schema::{Class, civil};

@@ -5,49 +5,74 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+import numpy as np
+
 from ..errors import warn
 from . import columns
-from .columns import Frame, pa
+from .columns import Frame, pa, pc
 from .session import Session, batches
 
 HIDDEN_COLUMNS = b"hearth.hidden_columns"
-PORTRAITS_PER_CONNECTION = 50
+LOCAL_TIMES = b"hearth.local_times"
+# As many sets of parameters as a statement takes.
+PORTRAITS_PER_CALL = 1024
+# What one run of a report may give.
+ROWS_MAX = 100_000
 
 
 def query(session: Session, statement: str, parameters: Sequence[Any], frames: Mapping[str, Frame]) -> Any:
     """Times go to the cluster and come back as the instants that they are."""
-    def stored(column: Any, name: str) -> Any:
-        return session.instants(column, name).cast(pa.timestamp("us")) if pa.types.is_timestamp(column.type) else column
-
-    tables = {table: pa.table({name: stored(column, name) for name, column in columns.read(frame).items()})
+    tables = {table: pa.table({name: _with_instants(session, column, name)
+                               for name, column in columns.read(frame, keeps_decimals=True).items()})
               for table, frame in frames.items()}
-    values = [stored(pa.array([each]), "a parameter")[0].as_py() for each in parameters]
-    return _with_zones(session.sql.query(statement, values, tables))
+    values = {str(at): _bound(session, each) for at, each in enumerate(parameters)}
+    return _with_zones(session.sql.query(statement, pa.record_batch(values) if values else (), tables))
+
+
+def _bound(session: Session, value: Any) -> Any:
+    """A parameter as a column of one row. A collection is a list, whose items are read like a frame's column."""
+    if isinstance(value, (pa.Scalar, np.ndarray)) and not getattr(value, "ndim", 0):
+        value = value[()] if isinstance(value, np.ndarray) else value.as_py()
+    is_list = isinstance(value, Iterable) and not isinstance(value, (str, bytes, bytearray, Mapping))
+    items = columns.array(value if is_list else [value], "a parameter", keeps_decimals=True)
+    items = _with_instants(session, items, "a parameter")
+    return pa.ListArray.from_arrays([0, len(items)], items) if is_list else items
+
+
+def _with_instants(session: Session, column: Any, name: str) -> Any:
+    if not pa.types.is_timestamp(column.type) or column.type.tz is not None:
+        return column
+    instants = session.instants(column, name)
+    if column.type.unit != "ns":
+        return instants
+    below_a_microsecond = pc.subtract(column, columns.as_timestamps(column, name).cast(column.type))
+    return pc.add(instants.cast(pa.timestamp("ns", "UTC")), below_a_microsecond)
 
 
 def portraits(session: Session, keys: Sequence[str]) -> Any:
     found = []
     # An empty cohort still gets the columns.
-    for part in batches(keys or [""], PORTRAITS_PER_CONNECTION, "reading portraits"):
-        def read(cursor: Any, part: Sequence[str] = part) -> list[Any]:
-            tables = []
-            for key in part:
-                cursor.execute("SELECT * FROM portrait(?)", (key,))
-                tables.append(cursor.fetch_arrow_table())
-            return tables
+    for part in batches(keys or [""], PORTRAITS_PER_CALL, "reading portraits"):
+        def read(cursor: Any, part: Sequence[str] = part) -> Any:
+            cursor.execute("SELECT * FROM portrait(?)", pa.record_batch({"key": pa.array(part, pa.string())}))
+            return cursor.fetch_arrow_table()
 
-        found += session.sql.run(read)
-    unknown = [key for key, table in zip(keys, found) if not len(table)]
+        found.append(session.sql.run(read))
+    known = {key for table in found for key in table["resident_key"].to_pylist()}
+    unknown = [key for key in keys if key not in known]
     if unknown:
         warn(f"{len(unknown):,} of {len(keys):,} residents are unknown or not yours to see, such as {unknown[0]}")
     return _with_zones(pa.concat_tables(found))
 
 
 def figures(session: Session, report: str, parameters: Mapping[str, Any]) -> Any:
-    """The rows of a report, or of a query of measures if `report` is empty. Without `rows`, all pages are read."""
+    """The rows of a report, or of a query of measures if `report` is empty. Without `rows`, it has all of them."""
     asked = {name: _parameter(value) for name, value in parameters.items() if value is not None}
+    wants_all = "rows" not in asked
+    if report and wants_all:
+        asked.update(_largest_page(session, report))
     pages = [session.call("Reports/Query", report_id=report, parameters=asked)]
-    while pages[-1].left_out and pages[-1].rows and "rows" not in asked:
+    while pages[-1].left_out and pages[-1].rows and wants_all:
         offset = int(asked.get("offset", 0)) + sum(len(page.rows) for page in pages)
         pages.append(session.call("Reports/Query", report_id=report, parameters={**asked, "offset": str(offset)}))
     rows = [row for page in pages for row in page.rows]
@@ -56,6 +81,15 @@ def figures(session: Session, report: str, parameters: Mapping[str, Any]) -> Any
         warn(f"{report or 'metrics'}: {warning}")
     return pa.table({heading.name: _figure_column([row.cells[at] for row in rows], heading.type)
                      for at, heading in enumerate(pages[0].headings)})
+
+
+def _largest_page(session: Session, report: str) -> dict[str, str]:
+    """Each page is a run of the report, so there should be only one."""
+    form = session.call("Reports/Describe", report_id=report)
+    known = {each.name: each for each in form.parameters}
+    if form.protected or not {"rows", "offset"} <= known.keys() or known["rows"].type != "int":
+        return {}
+    return {"rows": str(min(known["rows"].max or ROWS_MAX, ROWS_MAX))}
 
 
 def _figure_column(cells: Sequence[Any], kind: str) -> Any:
@@ -75,11 +109,12 @@ def _parameter(value: Any) -> str:
 
 
 def _with_zones(table: Any) -> Any:
-    """The cluster's timestamps are UTC. Without that label, the client would read them back as local times."""
-    hidden = (table.schema.metadata or {}).get(HIDDEN_COLUMNS)
+    """The cluster's timestamps are UTC, and are labelled so. A local time has no label, and is read back as local."""
+    metadata = table.schema.metadata or {}
+    hidden, local = metadata.get(HIDDEN_COLUMNS), metadata.get(LOCAL_TIMES, b"").decode().split(",")
     if hidden:
         warn(f"these columns are above your class, and read as empty: {hidden.decode()}")
     for at, column in enumerate(table.schema):
-        if pa.types.is_timestamp(column.type) and column.type.tz is None:
+        if pa.types.is_timestamp(column.type) and column.type.tz is None and str(at) not in local:
             table = table.set_column(at, column.name, table.column(at).cast(pa.timestamp(column.type.unit, "UTC")))
     return table

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tonic::{Code, Extensions, Status};
 use warehouse::{
-    CalibrationRow, DriftRow, Error, FeatureRow, FeedRow, GroupRow, Ingested, Live, Names, NodeRow,
-    Online, Portrait, RegisterRows, Visitor,
+    CalibrationRow, DriftRow, Error, FeatureRow, FeatureScan, FeedRow, GroupRow, Ingested, Live,
+    Names, NodeRow, Online, Portrait, RegisterRows, Visitor,
 };
 
 /// How the tokens of a cluster that asks nobody begin.
@@ -87,18 +87,8 @@ impl Live for LiveTables {
         Some(&self.names)
     }
 
-    fn features(&self) -> Vec<FeatureRow> {
-        let mut page = 0;
-        let mut rows = Vec::new();
-        while let Some(more) = self.feature_page(page) {
-            rows.extend(more);
-            page += 1;
-        }
-        rows
-    }
-
-    fn feature_page(&self, page: usize) -> Option<Vec<FeatureRow>> {
-        live_features::feature_page(&self.api.replica.machine().read(), page)
+    fn feature_page(&self, scan: FeatureScan) -> (Vec<FeatureRow>, Option<FeatureScan>) {
+        live_features::feature_page(&self.api.replica.machine().read(), scan)
     }
 
     fn feature_view(&self, name: &str) -> Result<Arc<FeatureView>, Error> {
@@ -126,8 +116,12 @@ impl Live for LiveTables {
         reader.map_or_else(|| vec![Some(i64::MAX); view.features().len()], |it| it.rules().expiry())
     }
 
-    fn predictor(&self, model: &str) -> Result<Box<dyn warehouse::Predictor>, Error> {
-        inference::predictor(&self.api.inference, model)
+    fn predictor(
+        &self,
+        model: &str,
+        live: Option<bool>,
+    ) -> Result<Box<dyn warehouse::Predictor>, Error> {
+        inference::predictor(&self.api.inference, model, live)
     }
 
     fn online(&self, view: &str) -> Result<Online, Error> {
@@ -212,6 +206,10 @@ impl Live for LiveTables {
 
     async fn ingest_events(&self, events: Vec<schema::Event>) -> Result<Ingested, Status> {
         ingest_api::events::service::load(&self.api.ingest, events).await
+    }
+
+    async fn ingest_alarms(&self, events: Vec<schema::Event>) -> Result<u32, Status> {
+        ingest_api::events::service::load_alarms(&self.api.ingest, events).await
     }
 
     async fn wait_recorded(&self, index: u64, timeout: Duration) -> Result<(), Error> {

@@ -136,7 +136,19 @@ async fn expand(
         let mark = if lacks_past { warehouse::REGIONAL_PAST_MARK } else { "" };
         return Ok(format!("{mark}{units}{}", answer_sql(&ran.shown(&named.report)?)));
     }
-    Ok(marked(api, name, units + inlined(api, &named.report, given, at_us).await?.as_str()))
+    let sql = marked(api, name, units.clone() + &inlined(api, &named.report, given, at_us).await?);
+    if named.is_generated && !named.report.is_custom && at_us.is_none() {
+        return Ok(cached(api, &sql).await?.map_or(sql, |rows| format!("{units}{rows}")));
+    }
+    Ok(sql)
+}
+
+/// The rows of generated SQL as constants, from the cache of results for callers with the same sight.
+async fn cached(api: &Api, sql: &str) -> Result<Option<String>, Error> {
+    let (caller, today) = (current(), api.zone().day(replica::clock::now_us()));
+    let reader = api.replica.warehouse().analytics().seen_by(&sight_of(api, &caller));
+    let sql = write_out(sql, &SavedNames(api), "").await?;
+    reader.for_caller(&caller.name).as_constant(&sql, today).await
 }
 
 /// Whether a report runs with other rights or at another moment than the statement, which then gets only its rows.
@@ -268,7 +280,7 @@ async fn tried(api: &Api, wanted: &Definition) -> Result<Push, Error> {
 /// A statement that fails if an input of the report is no table.
 pub(super) fn inputs_sql(report: &Report) -> Option<String> {
     let inputs: Vec<&str> = report.inputs.keys().map(String::as_str).collect();
-    (!inputs.is_empty()).then(|| Warning::probe_sql(&inputs, 0))
+    (!inputs.is_empty()).then(|| Warning::probe_sql(&inputs, 0, ""))
 }
 
 pub(super) fn check_own_rights(report: &Report) -> Result<(), Error> {

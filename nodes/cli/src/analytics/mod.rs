@@ -3,6 +3,7 @@
 pub(crate) mod catalogue;
 pub(crate) mod lake;
 mod lake_ask;
+mod local_table;
 pub(crate) mod pack;
 pub(crate) mod report;
 pub(crate) mod sql;

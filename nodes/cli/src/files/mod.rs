@@ -2,3 +2,4 @@
 
 pub(crate) mod table_input;
 pub(crate) mod table_output;
+mod workbook_output;

@@ -1,5 +1,6 @@
-//! Writes a table as CSV or Parquet. The file appears whole or not at all.
+//! Writes a table as CSV, Parquet or an Excel workbook. The file appears whole or not at all.
 
+use super::workbook_output::WorkbookOutput;
 use crate::analytics::sql::flat;
 use crate::terminal::output::{Failure, Format};
 use anyhow::Context as _;
@@ -13,6 +14,8 @@ use tempfile::TempDir;
 use warehouse::ParquetWriter;
 
 const DRAFT: &str = "draft";
+/// What [`ParquetWriter`] takes at once.
+const PARQUET_ROWS: usize = 2_048;
 
 pub(crate) struct TableOutput {
     writer: Writer,
@@ -23,6 +26,7 @@ pub(crate) struct TableOutput {
 enum Writer {
     Csv(Box<arrow::csv::Writer<Box<dyn Write + Send>>>, Format),
     Parquet(Box<ParquetWriter>),
+    Workbook(Box<WorkbookOutput>),
 }
 
 impl Writer {
@@ -64,11 +68,12 @@ impl TableOutput {
             Some("parquet" | "pq") => {
                 Writer::Parquet(Box::new(ParquetWriter::new(&draft, schema)?))
             }
+            Some("xlsx") => Writer::Workbook(Box::new(WorkbookOutput::create(&draft, schema)?)),
             Some("csv" | "txt" | "") => Writer::csv(File::create(draft)?, b',', schema, format)?,
             Some("tsv") => Writer::csv(File::create(draft)?, b'\t', schema, format)?,
             _ => {
                 return Err(Failure::usage(format!(
-                    "{}: name it .csv, .tsv or .parquet",
+                    "{}: name it .csv, .tsv, .xlsx or .parquet",
                     cannot()
                 ))
                 .into());
@@ -80,7 +85,15 @@ impl TableOutput {
     pub(crate) fn write(&mut self, batch: RecordBatch) -> anyhow::Result<()> {
         match &mut self.writer {
             Writer::Csv(writer, format) => Ok(writer.write(&flat(&batch, *format)?)?),
-            Writer::Parquet(writer) => Ok(writer.append(batch)?),
+            Writer::Parquet(writer) if batch.num_rows() <= PARQUET_ROWS => {
+                Ok(writer.append(batch)?)
+            }
+            Writer::Parquet(writer) => {
+                (0..batch.num_rows()).step_by(PARQUET_ROWS).try_for_each(|at| {
+                    Ok(writer.append(batch.slice(at, PARQUET_ROWS.min(batch.num_rows() - at)))?)
+                })
+            }
+            Writer::Workbook(writer) => writer.write(&batch),
         }
     }
 
@@ -88,6 +101,7 @@ impl TableOutput {
         match self.writer {
             Writer::Csv(writer, _) => writer.into_inner().flush()?,
             Writer::Parquet(writer) => writer.finish()?,
+            Writer::Workbook(writer) => writer.finish()?,
         }
         let Some((folder, target)) = self.files else { return Ok(()) };
         let draft = folder.path().join(DRAFT);

@@ -8,8 +8,10 @@ use schema::table::Cell;
 use super::vitality::Course;
 use super::{Stream, words};
 use crate::cells::{Row, from, int, real, text};
+use crate::dice::{Dice, Realm};
 use crate::district::District;
-use crate::places::centre;
+use crate::outlines::warp;
+use crate::places::{centre, community_spot};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -111,6 +113,22 @@ pub(crate) fn organisation(district: &District, index: u32, rows: &mut Vec<Row>)
         text(status),
     ];
     rows.push(from(row, "civil_affairs", plan));
+}
+
+/// Care institutions and canteens stand near the middle of a community of their street.
+pub(crate) fn place(district: &District, index: u32, rows: &mut Vec<Row>) {
+    let (kind, place) = kind_of(district, index);
+    if !matches!(kind, Kind::Institution | Kind::Canteen) {
+        return;
+    }
+    let (ground, street) = (&district.ground, street_of(district, kind, place));
+    let communities: Vec<u32> =
+        (0..ground.communities).filter(|it| ground.street_of_community(*it) == street).collect();
+    let mut dice = Dice::new(district.plan.seed, Realm::Ground, u64::from(index), 5);
+    let (lon, lat) = community_spot(district, dice.pick(&communities, 0));
+    let (lon, lat) = warp(district, (lon + 0.002 * dice.normal(), lat + 0.002 * dice.normal()));
+    let row = vec![text(id(index)), Cell::Null, real(lon, 6), real(lat, 6)];
+    rows.push(from(row, "civil_affairs", &district.plan));
 }
 
 pub(crate) fn cemetery(district: &District, index: u32, rows: &mut Vec<Row>) {

@@ -4,6 +4,8 @@
 //! caller wrote ever meets a hidden row, and neither statistics nor plans know of one. Where only columns are
 //! hidden a view leaves them empty.
 
+use std::collections::BTreeSet;
+
 use arrow::datatypes::{DataType, SchemaRef};
 use schema::civil;
 use schema::dictionary::{Belongs, Owner, belonging};
@@ -22,6 +24,8 @@ use crate::{
     database::{Relation, engine::NO_LIMIT, layout::sql_type_of},
     restricted::restricted_rows,
 };
+
+pub(super) const FEATURES: &str = "feature_current";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Column {
@@ -48,6 +52,8 @@ pub(super) struct TableCopy {
     filters: Vec<Filter>,
     /// What the rows are taken from.
     source: String,
+    /// The number of the live tables.
+    live: u64,
 }
 
 impl TableCopy {
@@ -77,6 +83,7 @@ impl TableCopy {
             restricted: sight.hides_restricted.then(|| restricted_rows(governing)).flatten(),
             filters: filters.cloned().collect(),
             source: format!("{CATALOG}.{SCHEMA}.{}", identifier(&name)),
+            live: world.live,
             name,
         }
     }
@@ -110,7 +117,8 @@ impl TableCopy {
 
     /// The statement that makes it; `bound` is what its parameters have, where they have one value each.
     pub(super) fn sql(&self, keys: &Keys, bound: Option<&[Parameter]>) -> Result<String, Error> {
-        let (table, name) = (&self.source, identifier(&self.name));
+        let features = (self.name == FEATURES).then(|| self.features(bound));
+        let (table, name) = (features.as_ref().unwrap_or(&self.source), identifier(&self.name));
         let table = match &self.restricted {
             Some(test) => &format!("(FROM {table} WHERE NOT {test})"),
             None => table,
@@ -138,6 +146,17 @@ impl TableCopy {
         }));
         let (read, tests) = (read.join(", "), tests.join(" AND "));
         Ok(format!("CREATE TEMP TABLE {name} AS SELECT {read} FROM {table} WHERE {tests}"))
+    }
+
+    /// The source of `feature_current`, which computes only the views and keys that the statement compares with.
+    fn features(&self, bound: Option<&[Parameter]>) -> String {
+        let wanted = |column: &str| {
+            let is_shown = self.columns.iter().any(|each| each.name == column && each.is_shown);
+            let filters = self.filters.iter().filter(|each| is_shown && each.column == column);
+            filters.filter_map(|each| each.texts(bound)).min_by_key(BTreeSet::len)
+        };
+        let scan = serde_json::json!({ "views": wanted("view"), "keys": wanted("entity_key") });
+        format!("hearth_live_features({}, {}) AS {FEATURES}", self.live, literal(&scan.to_string()))
     }
 
     /// The statement that makes it as a view. Its limit keeps the caller's expressions away from hidden rows.
@@ -254,7 +273,7 @@ fn row_of(table: &str, key: &str, column: &str, regions: &[String]) -> String {
 
 /// Whether the caller sees an entity of this kind whose key an expression gives.
 pub(super) fn sees_entity(key: &str, kind: &str, regions: &[String]) -> String {
-    let lines = belonging("feature_current").unwrap_or_default();
+    let lines = belonging(FEATURES).unwrap_or_default();
     let is_it = |line: &&Belongs| line.only.as_ref().is_some_and(|(_, value)| value == kind);
     let test = lines.iter().find(is_it).map(|line| match &line.owner {
         Owner::Anybody => "true".to_owned(),

@@ -11,8 +11,15 @@ static LISTED: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
 });
 
 /// What `schema/views.sql` and the lake add.
-const OWN: [&str; 6] =
-    ["local_day", "local_time", "near_since", "newest_score", "utc_time", "whole_years"];
+const OWN: [&str; 7] = [
+    "date_bin",
+    "local_day",
+    "local_time",
+    "near_since",
+    "newest_score",
+    "utc_time",
+    "whole_years",
+];
 
 const OF_REGIONS: [&str; 4] = ["current_region", "district_of", "in_region", "street_of"];
 
@@ -80,7 +87,7 @@ pub(super) fn may_compute(catalog: &str, schema: &str, name: &str) -> bool {
 /// The functions that only a city's engine has, and whose results depend on their arguments alone.
 const OF_DATAFUSION: &str = "approx_distinct approx_median approx_percentile_cont array_element array_except \
     array_max array_min array_positions array_remove array_remove_all array_repeat array_replace array_union \
-    arrow_cast arrow_typeof btrim date_bin date_format find_in_set from_unixtime get_field initcap make_array \
+    arrow_cast arrow_typeof btrim date_format find_in_set from_unixtime get_field initcap make_array \
     named_struct nanvl nvl nvl2 percentile_cont regexp_count regexp_instr regexp_like regexp_match sha512 signum \
     substr_index to_char to_date to_local_time to_time to_timestamp_micros to_timestamp_millis \
     to_timestamp_seconds to_unixtime var";

@@ -65,10 +65,10 @@ use crate::{
 
 pub(super) use cached::CachedTable;
 pub(super) use features::FeatureTable;
-pub(super) use lineage::trace;
+pub(super) use lineage::{local_times, trace};
 pub use moment::moment_of;
 pub(super) use places::{PLACES, Places, are_changed_by};
-pub(super) use portraits::find as find_portrait;
+pub(super) use portraits::find as find_portraits;
 pub use site::{captured_view, remark as catalogue_remark, would_capture};
 pub(super) use sources::views_for_export;
 pub use touched::Touched;
@@ -165,7 +165,14 @@ impl World {
 
     /// Whether a statement has to be rewritten even for a reader who sees everything.
     pub(super) fn rewrites(&self, sql: &str) -> bool {
-        self.city.is_some() || site::affects(&self.site, sql) || cached::is_named_in(sql)
+        let filters_features = || {
+            sql.to_ascii_lowercase().contains(copies::FEATURES)
+                && tokens(sql).iter().any(|word| word.is("where"))
+        };
+        self.city.is_some()
+            || site::affects(&self.site, sql)
+            || cached::is_named_in(sql)
+            || filters_features()
     }
 
     /// Whether a statement was checked with today's declarations.
@@ -334,6 +341,16 @@ impl Scoped {
 
     pub(super) fn touched(&self) -> &Touched {
         &self.touched
+    }
+
+    /// See [`Checked::without_hidden_inputs`].
+    pub(super) fn check_inputs(&self) -> Result<(), Error> {
+        let computed = self.hidden.computed();
+        if !computed.is_empty() {
+            return Err(computed.refusal("the statement", self.sight.class));
+        }
+        let unpublished = self.sources.as_ref().and_then(|it| it.refusal.clone());
+        unpublished.map_or(Ok(()), |why| Err(Error::Denied(why)))
     }
 
     /// The statements that make its tables of features.

@@ -4,6 +4,8 @@
 //! Only what can neither fail nor take a row away that counts is used: comparisons of a column with a value of
 //! its own type, that stand alone or with AND in the WHERE of a plain FROM. The statement makes them again.
 
+use std::collections::BTreeSet;
+
 use arrow::datatypes::{DataType, TimeUnit};
 use schema::sql::{identifier, literal};
 use schema::table::Cell;
@@ -183,6 +185,16 @@ fn plain(value: &Value) -> Option<String> {
 }
 
 impl Filter {
+    /// The texts of which the column must be one, if the comparison says so.
+    pub(super) fn texts(&self, bound: Option<&[Parameter]>) -> Option<BTreeSet<String>> {
+        let text = |value: &Operand| match value {
+            Operand::Text(text) => Some(text.clone()),
+            Operand::Parameter(place) => bound?.get(*place)?.cell()?.as_text().map(str::to_owned),
+            _ => None,
+        };
+        ["=", "IN"].contains(&self.sign).then(|| self.values.iter().map(text).collect())?
+    }
+
     /// The comparison as SQL, where its values are of the column's type.
     pub(super) fn sql(&self, kind: &DataType, bound: Option<&[Parameter]>) -> Option<String> {
         let values = self.values.iter().map(|value| value.sql(kind, bound));

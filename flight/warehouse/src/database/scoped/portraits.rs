@@ -1,13 +1,10 @@
-//! `portrait('key')` for a caller who sees a part of the data: the function that gives it is told by whom it is
-//! called, with a handle before the key.
+//! `portrait('key')` for a caller who sees a part of the data: the function that gives it gets a handle, by which the
+//! node finds the caller's sight.
 
 use std::sync::Arc;
 
-use super::super::held::Held;
-use crate::{Live, Portrait, Sight};
-
-/// Stands on both sides of a handle; no key has it.
-const EDGE: char = '\u{1}';
+use super::super::{held::Held, portrait_function::FUNCTION};
+use crate::{Error, Live, Portrait, Sight};
 
 static SIGHTS: Held<String, Sight> = Held::new();
 
@@ -20,15 +17,19 @@ pub(super) fn hold(handle: &str, sight: &Arc<Sight>) {
 pub(super) fn own_macro(live: u64, handle: &str) -> String {
     format!(
         "CREATE TEMP MACRO portrait(resident) AS TABLE \
-         SELECT * FROM hearth_live_portrait({live}, '{EDGE}{handle}{EDGE}' || resident)"
+         SELECT unnest(hearth_portrait) FROM (SELECT {FUNCTION}({live}, '{handle}', resident) AS hearth_portrait) \
+         WHERE hearth_portrait.resident_key IS NOT NULL"
     )
 }
 
-/// The portrait that a key means, as the one may see it whose handle stands before the key.
-pub(in crate::database) fn find(live: &dyn Live, key: &str) -> Option<Portrait> {
-    let Some((handle, key)) = key.strip_prefix(EDGE).and_then(|rest| rest.split_once(EDGE)) else {
-        return live.portrait(key);
-    };
-    let sight = SIGHTS.find(handle)?;
-    live.portrait(key).filter(|_| !live.is_restricted(key))?.seen_by(&sight)
+/// The portrait of each key, as the caller with this handle may see it. One who sees everything has no handle.
+pub(in crate::database) fn find(
+    live: &dyn Live,
+    handle: &str,
+    keys: &[String],
+) -> Result<Vec<Option<Portrait>>, Error> {
+    let sight = if handle.is_empty() { Some(Arc::new(Sight::all())) } else { SIGHTS.find(handle) };
+    let sight = sight.ok_or_else(|| Error::Query("the statement has ended".to_owned()))?;
+    let seen = |key: &str| live.portrait(key).filter(|_| !live.is_restricted(key))?.seen_by(&sight);
+    Ok(keys.iter().map(|key| seen(key)).collect())
 }

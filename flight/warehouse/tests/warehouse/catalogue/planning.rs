@@ -81,3 +81,14 @@ pub(super) const CHECKS: &[(&str, Check, &[Asking])] = &[
     ),
     ("funeral-steps", about_use::funerals, &[&[("region", "330106001"), ("since", "2026-01-20")]]),
 ];
+
+/// Otherwise no result would ever be found in the cache.
+#[test]
+fn a_report_as_a_table_has_the_same_text_all_day() {
+    let report = reports::catalogue().iter().find(|it| it.id == "elder-pyramid").unwrap();
+    let (zone, given) = (schema::Zone::DEFAULT, std::collections::BTreeMap::new());
+    let at = |us| report.as_table(&given, zone.day_start_us(20_000) + us, &zone).unwrap();
+    assert!(at(0).contains("local_day(make_timestamp("));
+    assert_eq!(at(1), at(schema::calendar::DAY_US - 1));
+    assert_ne!(at(1), at(schema::calendar::DAY_US));
+}

@@ -17,11 +17,11 @@ use authorization::status::from_vault;
 use handlers::paging;
 use handlers::paging::Page;
 use ingest_api::imports::{correction, detached, life_change};
-use portrait::{FOUND_MAX, Search};
+use portrait::{LISTED_MAX, Search};
 use proto::hearth::people_server::People;
 use proto::hearth::{
     CorrectRequest, FindPeopleRequest, FindPeopleResponse, ForgetRequest, ForgetResponse,
-    ImportReceipt, LifeChange, PersonPortrait, RecordChangeRequest, ResidentRecord,
+    ImportReceipt, LifeChange, Person, PersonPortrait, RecordChangeRequest, ResidentRecord,
     UndoCorrectionRequest,
 };
 use replica::identities::{Vault, unlock};
@@ -37,6 +37,8 @@ use warehouse::{Portrait, Reason};
 const FOUND: usize = 20;
 /// Candidates of a search for which the state is locked at once.
 const CHECKED_AT_ONCE: usize = 2_000;
+/// The same for the people of a page.
+const SHOWN_AT_ONCE: usize = 200;
 const QUESTION_BYTES_MAX: usize = 256;
 const RECORDED_WITHIN: std::time::Duration = std::time::Duration::from_secs(3);
 
@@ -62,7 +64,7 @@ impl People for PeopleService {
         request: Request<FindPeopleRequest>,
     ) -> Result<Response<FindPeopleResponse>, Status> {
         let FindPeopleRequest { words, limit, behind } = request.into_inner();
-        find(&self.0, &words, paging::size(limit, FOUND, FOUND_MAX), &behind)
+        find(&self.0, &words, paging::size(limit, FOUND, LISTED_MAX), &behind)
             .await
             .map(Response::new)
     }
@@ -212,13 +214,26 @@ pub(super) async fn find(
         vault.map_err(from_vault)?;
     }
     let page = paging::after_key(keys, behind, limit, |key| key)?;
-    Ok(page_of(&api.replica.machine().read(), &page))
+    let mut people = Vec::new();
+    for keys in page.items.chunks(SHOWN_AT_ONCE) {
+        people.extend(people_of(&api.replica.machine().read(), keys));
+        tokio::task::yield_now().await;
+    }
+    Ok(response(people, &page))
 }
 
 fn page_of(state: &State, keys: &Page<impl AsRef<str>>) -> FindPeopleResponse {
-    let heads = keys.items.iter().filter_map(|key| portrait::head(state, key.as_ref()));
+    response(people_of(state, &keys.items), keys)
+}
+
+fn people_of(state: &State, keys: &[impl AsRef<str>]) -> Vec<Person> {
+    let heads = keys.iter().filter_map(|key| portrait::head(state, key.as_ref()));
+    heads.map(|head| portrait::person(&head)).collect()
+}
+
+fn response(people: Vec<Person>, keys: &Page<impl AsRef<str>>) -> FindPeopleResponse {
     FindPeopleResponse {
-        people: heads.map(|head| portrait::person(&head)).collect(),
+        people,
         more: keys.left_out > 0,
         behind: keys.next_cursor(|key| key.as_ref().to_owned()),
         left_out: keys.left_out,

@@ -16,7 +16,6 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
 
 import hearth
-from hearth.client.session import Session
 
 matplotlib.use("agg")
 NOW, HOUR = pd.Timestamp.now("UTC").floor("h"), pd.Timedelta("1h")
@@ -223,10 +222,8 @@ def test_a_report_is_read_page_by_page(site, monkeypatch):
         places = owner.sql("SELECT building_id FROM building").building_id
         whole = owner.report("evacuation", places=places, rows=1_000)
         assert len(owner.report("evacuation", places=places, rows=5)) == 5 < 100 < len(whole)
-        # This district fits the default page, so the node is asked for smaller ones.
-        call = Session.call
-        monkeypatch.setattr(Session, "call", lambda session, method, parameters, **rest: call(
-            session, method, parameters={**parameters, "rows": "50"}, **rest))
+        # This district fits one page, so the node is asked for smaller ones.
+        monkeypatch.setattr("hearth.client.analysis.ROWS_MAX", 50)
         pd.testing.assert_frame_equal(owner.report("evacuation", places=places), whole)
 
 

@@ -77,6 +77,14 @@ def test_who_is_within_reach_is_counted(ask, living, spots):  # noqa: F811
     assert sum(row["mean_m"] * row["people"] for row in rows) == pytest.approx(sum(ways), rel=0.01)
 
 
+def test_the_simulated_district_has_sites(office, ask, living, spots):  # noqa: F811
+    sites = [(row["lon"], row["lat"]) for row in office.table("organisation_place")]
+    ways = [min(metres(spots[home], site) for site in sites) for home in living.values()]
+    rows = ask("FROM planning.site_coverage(min_age := 0)")
+    assert sum(row["mean_m"] * row["people"] for row in rows) == pytest.approx(sum(ways), rel=0.01)
+    assert sum(row["near"] for row in rows) > 0
+
+
 @pytest.mark.parametrize("goal", ["short", "cover"])
 def test_no_other_choice_of_sites_is_better(office, ask, living, spots, goal):  # noqa: F811
     communities = {row["grid_id"]: row["community"] for row in office.table("grid")}
@@ -93,7 +101,8 @@ def test_no_other_choice_of_sites_is_better(office, ask, living, spots, goal):  
         return sum(people * (way if goal == "short" else way > 700) for people, way in ways)
 
     count = min(2, len(offers) - 1)
-    rows = ask(f"FROM planning.site_choice(sites := {count}, goal := '{goal}', min_age := 0)")
+    # No funeral firm has a place, so no site stands yet.
+    rows = ask(f"FROM planning.site_choice(places := 'funeral', sites := {count}, goal := '{goal}', min_age := 0)")
     assert len(rows) == count > 0 and sum(row["people"] for row in rows) == len(living)
     assert cost([row["code"] for row in rows]) <= 1.01 * min(map(cost, itertools.combinations(offers, count)))
 

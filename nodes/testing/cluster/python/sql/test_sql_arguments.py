@@ -23,6 +23,7 @@ FUNCTIONS = {
     "FROM portrait": ["'nobody'"],
     "FROM hearth_list": ["'handle'"],
     "SELECT hearth_predict": ["'handle'", "['a']", "['1']"],
+    "SELECT hearth_sweep": ["'std:1d'", "[(1, 5, 5)]", "[(1, 1, 1)]"],
     "SELECT hearth_local_us": ["1"],
     "SELECT hearth_utc_us": ["1"],
     "SELECT day_kind": ["DATE '2026-05-01'"],
@@ -32,7 +33,7 @@ FUNCTIONS = {
     "SELECT project_population": ["[1.0]"] * 5 + ["[0, 0, 0]", "0", "1", "'living'"],
     "SELECT round_trip": ["[0, 1]", "[0, 1]"],
     # These are written out before DuckDB sees them.
-    "FROM features_at": ["'fall_risk'", "(SELECT 'nobody', TIMESTAMP '2026-02-01')"],
+    "FROM features_at": ["'fall_risk'", "(SELECT 'nobody', TIMESTAMP '2026-02-01 00:00:00Z')"],
     "FROM metrics": ["measures := 'residents'"],
     "SELECT predict": ["'fall_risk'", "'nobody'"],
 }

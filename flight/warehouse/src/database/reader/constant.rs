@@ -1,0 +1,113 @@
+//! A cached result as a table of constants. A statement that reads it instead of the query pays neither for planning
+//! that query nor for running it.
+
+use std::{
+    collections::BTreeSet,
+    hash::{DefaultHasher, Hash, Hasher},
+};
+
+use arrow::{
+    array::{Array, RecordBatch},
+    compute::concat_batches,
+    util::display::{ArrayFormatter, FormatOptions},
+};
+use parking_lot::Mutex;
+use schema::sql::{identifier, literal};
+
+use super::super::{layout::sql_type_of, results::Key};
+use super::Reader;
+use crate::{Error, LOG_INDEX_KEY, SCHEMA, units, wants_rows};
+
+const ROWS_MAX: usize = 20_000;
+/// A longer text takes longer to parse than its query to run.
+const BYTES_MAX: usize = 512 << 10;
+const UNFIT_MAX: usize = 4096;
+
+/// The hashes of queries whose results were too large or could not be written, so that they are not run twice again.
+static UNFIT: Mutex<BTreeSet<u64>> = Mutex::new(BTreeSet::new());
+
+impl Reader {
+    /// A SELECT of the rows that a query of hearth's own has for this reader. They come from the cache of
+    /// [`Self::fetch`], which is filled unless only columns are wanted.
+    ///
+    /// `None` if the query has to stand in the statement itself: its result is large, volatile or has a warning.
+    pub async fn as_constant(&self, sql: &str, today: i64) -> Result<Option<String>, Error> {
+        let (params, sight) = (Vec::new(), self.sight.clone());
+        let key = Key { day: today, params, sight, sql: sql.to_owned() };
+        let mut hasher = DefaultHasher::new();
+        sql.hash(&mut hasher);
+        let (hash, results) = (hasher.finish(), &self.store.results);
+        if self.own.is_some() || UNFIT.lock().contains(&hash) {
+            return Ok(None);
+        }
+        let fetched = match results.find(&key) {
+            Some(found) => found,
+            None if wants_rows() && results.versions(&key).is_some() => {
+                self.fetch(sql, Vec::new(), ROWS_MAX, Some(today), None).await?
+            }
+            None => return Ok(None),
+        };
+        let is_warning = |key: &String| key != LOG_INDEX_KEY && key != units::KEY;
+        if fetched.schema.metadata().keys().any(is_warning) {
+            return Ok(None);
+        }
+        let Some(select) = select(&concat_batches(&fetched.schema, &fetched.batches)?) else {
+            let mut unfit = UNFIT.lock();
+            if unfit.len() >= UNFIT_MAX {
+                unfit.clear();
+            }
+            unfit.insert(hash);
+            return Ok(None);
+        };
+        // DuckDB skips a WITH that nothing reads. Access checks and the audit log find the query's tables in it.
+        let tables = self.touched(&fetched.statement).await?.tables;
+        let tables = tables.iter().map(|it| format!(", {SCHEMA}.{}", identifier(it)));
+        let tables = tables.collect::<Vec<_>>().concat();
+        Ok(Some(format!("WITH hearth_sources AS (SELECT 1 FROM (SELECT 1){tables}) {select}")))
+    }
+}
+
+/// Each column is a JSON list of texts, which are cast to its type.
+fn select(rows: &RecordBatch) -> Option<String> {
+    if rows.num_rows() > ROWS_MAX {
+        return None;
+    }
+    let mut columns = Vec::new();
+    for (field, column) in rows.schema_ref().fields().iter().zip(rows.columns()) {
+        let kind = sql_type_of(field.data_type()).ok();
+        let kind = kind.filter(|kind| kind != "BLOB" && !field.data_type().is_nested())?;
+        let cells = ArrayFormatter::try_new(column, &FormatOptions::new()).ok()?;
+        let cell = |row| column.is_valid(row).then(|| cells.value(row).try_to_string()).transpose();
+        let texts: Vec<_> = (0..column.len()).map(cell).collect::<Result<_, _>>().ok()?;
+        let (list, name) =
+            (literal(&serde_json::to_string(&texts).ok()?), identifier(field.name()));
+        columns
+            .push(format!("CAST(unnest(from_json({list}, '[\"VARCHAR\"]')) AS {kind}) AS {name}"));
+    }
+    Some(format!("SELECT {}", columns.join(", "))).filter(|sql| sql.len() <= BYTES_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn constants_have_the_values_and_types_of_their_rows() {
+        let connection = duckdb::Connection::open_in_memory().unwrap();
+        let read = |sql: &str| {
+            let mut statement = connection.prepare(sql).unwrap();
+            let rows = statement.query_arrow([]).unwrap();
+            let schema = rows.get_schema();
+            concat_batches(&schema, &rows.collect::<Vec<_>>()).unwrap()
+        };
+        let all = "FROM (VALUES \
+            ('it''s \"王\"', 9007199254740993, 0.1::DOUBLE + 0.2, 1.50, true, DATE '2026-02-01', \
+             TIMESTAMP '2026-02-01 01:02:03.000004'), \
+            ('', -1, 'inf'::DOUBLE, -0.01, false, NULL, NULL), (NULL, NULL, NULL, NULL, NULL, NULL, NULL))";
+        for rows in [read(all), read(&format!("{all} LIMIT 0"))] {
+            assert_eq!(read(&select(&rows).unwrap()), rows);
+        }
+        assert_eq!(select(&read("SELECT [1]")), None);
+        assert_eq!(select(&read("FROM range(20001)")), None);
+    }
+}
