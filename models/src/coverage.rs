@@ -39,16 +39,16 @@ impl Manifest {
         let (count, width) = (measured.clone().filter(|it| *it).count(), measured.clone().count());
         let coverage = (width > 0 && !score.is_nan()).then(|| count as f64 / width as f64);
         let band = self.band(score).unwrap_or_default();
-        let Some((rule, share)) = self.coverage.as_ref().zip(coverage) else {
-            return Grade { band, coverage };
-        };
+        let Some(share) = coverage else { return Grade { band, coverage } };
         let has = move |name: &String| {
             self.features.iter().zip(measured.clone()).any(|it| it == (name, true))
         };
-        let is_enough = rule.min.is_none_or(|min| share >= min)
-            && rule.all_of.iter().all(&has)
-            && (rule.any_of.is_empty() || rule.any_of.iter().any(has));
-        let is_evidence = rule.keep_bands.iter().any(|kept| kept == band)
+        let is_enough = self.coverage.as_ref().map_or(count > 0 || self.bands.is_empty(), |rule| {
+            rule.min.is_none_or(|min| share >= min)
+                && rule.all_of.iter().all(&has)
+                && (rule.any_of.is_empty() || rule.any_of.iter().any(&has))
+        });
+        let is_evidence = self.coverage.iter().flat_map(|it| &it.keep_bands).any(|it| it == band)
             || self.alert.as_ref().is_some_and(|alert| score >= alert.min_score);
         Grade { band: if is_enough || is_evidence { band } else { UNKNOWN_BAND }, coverage }
     }
@@ -56,7 +56,7 @@ impl Manifest {
     /// Every band that [`Self::grade`] can give.
     pub fn band_names(&self) -> impl Iterator<Item = &str> {
         let own = self.bands.iter().map(|band| band.name.as_str());
-        own.chain(self.coverage.as_ref().map(|_| UNKNOWN_BAND))
+        own.chain((self.coverage.is_some() || !self.bands.is_empty()).then_some(UNKNOWN_BAND))
     }
 }
 

@@ -85,6 +85,11 @@ pub trait Model: Send + Sync + Debug {
         Ok(())
     }
 
+    /// Whether a row's score rests on the other rows of its batch, so that it has no answer of its own.
+    fn needs_batch(&self) -> bool {
+        false
+    }
+
     /// Whether the model itself says what becomes of a missing value. One that does not still takes it, as
     /// it did when an old decision was made: callers are refused before.
     fn says_gaps(&self) -> bool {

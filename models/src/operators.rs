@@ -94,9 +94,9 @@ fn check_nodes<'a>(
             let shown =
                 if domain.is_empty() { name.to_owned() } else { format!("{domain}.{name}") };
             return Err(Error::Model(format!(
-                "operator `{}` is not taken: only those whose result and work follow from their tensors; {}",
+                "operator `{}` is not taken: {}",
                 shown.escape_debug(),
-                advice(name)
+                advice(domain, name)
             )));
         }
         for attribute in inside(&node, &[NODE_ATTRIBUTE]) {
@@ -108,13 +108,17 @@ fn check_nodes<'a>(
     Ok(())
 }
 
-fn advice(name: &str) -> &'static str {
+fn advice(domain: &str, name: &str) -> &'static str {
     match name {
-        "Loop" => "export with the loop unrolled",
+        "Loop" => "its work does not follow from its tensors; export with the loop unrolled",
         name if name.starts_with("Random") || name == "Multinomial" || name == "Bernoulli" => {
-            "export without the random step"
+            "every node would answer differently; export without the random step"
         }
-        _ => "export with standard operators",
+        _ if ["", "ai.onnx", "ai.onnx.ml"].contains(&domain) => {
+            "hearth runs only a part of the ONNX standard; export this step as simpler operators, or do it \
+             before the call"
+        }
+        _ => "it is no part of the ONNX standard; export with standard operators",
     }
 }
 
@@ -164,6 +168,8 @@ mod tests {
         for (domain, name, word) in [
             ("", "Loop", "unrolled"),
             ("", "RandomNormal", "random"),
+            ("", "Resize", "only a part of the ONNX standard"),
+            ("com.microsoft", "Attention", "export with standard operators"),
             ("ai.onnx.ml", "Gemm", "ai.onnx.ml.Gemm"),
             ("ai.onnx.training", "Adam", "Adam"),
             ("", "", "``"),

@@ -48,6 +48,13 @@ pub fn validate(runtime: &Runtime, package: &Package) -> Result<Validation, Erro
     }
     let Loaded { manifest, unchecked: model, digests, layout, .. } =
         crate::loading::load_strictly(runtime, package)?;
+    if model.needs_batch() {
+        return Err(Error::Model(
+            "a row's score depends on the other rows of its batch, so a row alone has no true score: export in \
+             eval mode, with running statistics in BatchNorm and no Softmax or mean over the batch"
+                .into(),
+        ));
+    }
     let (mut golden_rows, mut golden_distance) = (0, 0.0);
     if let Some(golden) = package.golden_for(model.inputs())? {
         golden_rows = golden.len();

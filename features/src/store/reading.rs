@@ -11,6 +11,7 @@ use derived::Derivation;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::Topic;
 use crate::store::Store;
 use crate::store::lookahead::{OWN_ROWS, own_rows};
 use crate::views::clock::Clock;
@@ -152,6 +153,16 @@ impl Store {
         is_known
     }
 
+    /// Whether the view reads a kind of its own table of which this key has had an event.
+    fn has_events_of_table(&self, view: &FeatureView, table: &str, slot: usize) -> bool {
+        let Some(bundle) = self.rosters[view.entity() as usize].series(slot) else { return false };
+        let topics = bundle.topics();
+        let kinds = view.definitions().iter().filter_map(|it| it.source.kind_of_table(table));
+        kinds
+            .filter_map(|kind| Topic::named(Some(&kind), &self.kinds))
+            .any(|topic| topics[usize::from(topic.code())])
+    }
+
     /// Appends a row with its helpers, in which only the expressions are still missing.
     fn read_sources(
         &self,
@@ -165,8 +176,12 @@ impl Store {
         let (entity, plan, key) = (view.entity(), view.plan(), Key::of(asked.key));
         let own = own_rows(plan, key, asked.rows);
         let mut row = Row::open(plan, &self.time_zone, (as_of_us, self.zones_at(as_of_us)), into);
-        let is_listed =
-            view.site_table().map(|table| site::has_entity(asked.rows, table, asked.key));
+        let is_listed = view.site_table().map(|table| {
+            site::has_entity(asked.rows, table, asked.key)
+                // The key of a deleted row does not come back by its events.
+                || (slot.is_some_and(|slot| self.has_events_of_table(view, table, slot))
+                    && !site::was_entity(asked.rows, table, asked.key))
+        });
         if is_listed == Some(false) {
             row.statuses.fill(Status::NotFound);
             return false;

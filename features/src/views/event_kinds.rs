@@ -23,6 +23,12 @@ impl Source {
         }
     }
 
+    /// The kind of a window, if it belongs to this declared table. Its first event makes a key an entity.
+    pub fn kind_of_table(&self, table: &str) -> Option<KindName> {
+        let Self::Window { kind: Some(kind), .. } = self else { return None };
+        kind.as_str().strip_prefix(table)?.starts_with("__").then_some(*kind)
+    }
+
     /// The cases that `incidents` reads: those of the same kind as its readings.
     pub fn cases(&self) -> Option<RowsColumn> {
         let Self::Window { kind: Some(kind), aggregate: Aggregate::Incidents, .. } = self else {

@@ -69,8 +69,14 @@ impl Prediction {
     }
 }
 
-/// How a model is found by `name` or `name@version`.
-type Models<'a> = &'a dyn Fn(&str) -> Result<Box<dyn Predictor>, Error>;
+/// How a model is found by `name` or `name@version`, and whether the statement calls its rows live traffic.
+type Models<'a> = &'a dyn Fn(&str, Option<bool>) -> Result<Box<dyn Predictor>, Error>;
+
+fn live_option(option: &str) -> Option<bool> {
+    let words: String = tokens(option).iter().map(|it| it.text.to_ascii_lowercase()).collect();
+    let value = words.strip_prefix("live")?;
+    value.strip_prefix(":=").or_else(|| value.strip_prefix("=>"))?.parse().ok()
+}
 
 /// The statement with its calls rewritten, and the models that must stay registered while it runs.
 pub fn expand(sql: &str, find: Models<'_>) -> Result<(String, Vec<Registered>), Error> {
@@ -103,10 +109,18 @@ pub fn expand(sql: &str, find: Models<'_>) -> Result<(String, Vec<Registered>), 
         }
         let (given, end) =
             arguments(&sql, &words[at + 2..]).ok_or_else(|| wrong("a bracket is open"))?;
-        let [model, input] = given[..] else { return Err(wrong("it takes a model and a table")) };
+        let (model, input, live) = match given[..] {
+            [model, input] => (model, input, None),
+            [model, input, option] => {
+                let live = live_option(option)
+                    .ok_or_else(|| wrong("its only option is live := true or live := false"))?;
+                (model, input, Some(live))
+            }
+            _ => return Err(wrong("it takes a model and a table")),
+        };
         let model = string_value(model)
             .ok_or_else(|| wrong("the model comes first, in quotation marks"))?;
-        let registered = Registered::new(find(&model)?);
+        let registered = Registered::new(find(&model, live)?);
         let rewritten = format!(
             "(SELECT * EXCLUDE (hearth_prediction), unnest(hearth_prediction) FROM (SELECT *, {FUNCTION}('{}', \
              list_value(UNPACK(alias(COLUMNS(*)))), list_value(UNPACK(COLUMNS(*)::VARCHAR))) \

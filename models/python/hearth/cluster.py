@@ -31,6 +31,9 @@ service { name: "ServerReflection" method { name: "ServerReflectionInfo"
   input_type: ".grpc.reflection.v1.ServerReflectionRequest" client_streaming: true
   output_type: ".grpc.reflection.v1.ServerReflectionResponse" server_streaming: true } }
 """
+# One from each file that is needed, after the files that it imports.
+SYMBOLS = ("hearth.v1.Models", "inference.GRPCInferenceService", "google.protobuf.Timestamp", "feast.types.Value",
+           "feast.serving.ServingService")
 WITHIN_S = 30
 PROBE_WITHIN_S = 2
 PUSHED_WITHIN_S = 120
@@ -56,15 +59,19 @@ Headers = Iterable[tuple[str, str]]
 T = TypeVar("T")
 
 
+def _refusal(error: Any) -> Exception:
+    said = " ".join((error.details() or str(error.code())).split())
+    headers = dict(error.trailing_metadata() or ())
+    is_away = error.code() is grpc.StatusCode.UNAVAILABLE and "hearth-final" not in headers
+    kind = UnavailableError if is_away else Refused
+    return kind.from_headers(said, error.code() is grpc.StatusCode.NOT_FOUND, headers)
+
+
 def _answers(call: Iterable[Any]) -> Iterator[Any]:
     try:
         yield from call
     except grpc.RpcError as error:
-        said = " ".join((error.details() or str(error.code())).split())
-        headers = dict(error.trailing_metadata() or ())
-        is_away = error.code() is grpc.StatusCode.UNAVAILABLE and "hearth-final" not in headers
-        kind = UnavailableError if is_away else Refused
-        raise kind.from_headers(said, error.code() is grpc.StatusCode.NOT_FOUND, headers) from error
+        raise _refusal(error) from error
 
 
 class Stream(Iterator[Any]):
@@ -100,8 +107,7 @@ def signed_in(login: Login, name: str, password: str, code: str) -> Login:
     if not login.authority:
         raise HearthError("a password is sent only over TLS: set HEARTH_CA to the cluster's CA certificate")
     with Cluster(login=replace(login, token="")) as cluster:
-        # Older nodes have no field for a code.
-        request = {"name": name, "password": password, **({"code": code} if code else {})}
+        request = {"name": name, "password": password, "code": code}
         return replace(login, token=cluster.call("hearth.v1.Access/SignIn", [request]).token)
 
 
@@ -170,9 +176,10 @@ class Cluster:
             self._channel = grpc.insecure_channel(self.address, options=CHANNEL)
         # During an upgrade, nodes describe different messages.
         self._pool = descriptor_pool.DescriptorPool()
+        self._methods: dict[tuple[str, bool], tuple[Any, Any]] = {}
         self._pool.Add(text_format.Parse(REFLECTION, descriptor_pb2.FileDescriptorProto()))
         try:
-            for symbol in ("hearth.v1.Models", "inference.GRPCInferenceService"):
+            for symbol in SYMBOLS:
                 self._learn(symbol)
         except grpc.RpcError as error:
             raise UnavailableError(error.details(), False) from error
@@ -196,8 +203,7 @@ class Cluster:
         with Progress(f"backfilling the view of {name} from recorded events") as progress:
             while True:
                 model = self.call("hearth.v1.Models/List", [{"name": name, "version": version}]).models[0]
-                # Older nodes have no such field.
-                if not hasattr(model, "backfill") or not model.HasField("backfill") or model.backfill.error:
+                if not model.HasField("backfill") or model.backfill.error:
                     return
                 progress.show(model.backfill.percent)
                 time.sleep(BACKFILL_POLL_S)
@@ -221,7 +227,14 @@ class Cluster:
 
     def call_once(self, path: str, requests: Iterable[dict[str, Any]], within_s: float = WITHIN_S,
                   headers: Headers = ()) -> Any:
-        return next(self.answers(path, requests, within_s, headers))
+        sent = list(requests)
+        service, name = path.split("/")
+        if len(sent) != 1 or self._pool.FindServiceByName(service).methods_by_name[name].server_streaming:
+            return next(self.answers(path, sent, within_s, headers))
+        try:
+            return self._call(path, sent, within_s, headers, is_unary=True)
+        except grpc.RpcError as error:
+            raise _refusal(error) from error
 
     def answers(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float],
                 headers: Headers = ()) -> Iterator[Any]:
@@ -236,19 +249,21 @@ class Cluster:
         return stream
 
     def _call(self, path: str, requests: Iterable[dict[str, Any]], within_s: Optional[float],
-              headers: Headers = ()) -> Any:
+              headers: Headers = (), is_unary: bool = False) -> Any:
+        """On the wire a single message is a stream of one, but grpcio starts a thread for each stream."""
         service, name = path.split("/")
-        method = self._pool.FindServiceByName(service).methods_by_name[name]
-        asked = message_factory.GetMessageClass(method.input_type)
-        answer = message_factory.GetMessageClass(method.output_type)
-        # On the wire a single message is a stream of one.
-        call = self._channel.stream_stream(f"/{path}", asked.SerializeToString, answer.FromString)
+        if (path, is_unary) not in self._methods:
+            method = self._pool.FindServiceByName(service).methods_by_name[name]
+            asked, answer = map(message_factory.GetMessageClass, (method.input_type, method.output_type))
+            kind = self._channel.unary_unary if is_unary else self._channel.stream_stream
+            self._methods[path, is_unary] = asked, kind(f"/{path}", asked.SerializeToString, answer.FromString)
+        asked, call = self._methods[path, is_unary]
         metadata = [("authorization", f"Bearer {self.login.token}")] if self.login.token else []
         try:
             messages = [asked(**request) for request in requests]
         except (TypeError, ValueError) as error:
             raise Refused(f"{name}: {error}", False) from error
-        return call(iter(messages), timeout=within_s, metadata=[*metadata, *headers])
+        return call(messages[0] if is_unary else iter(messages), timeout=within_s, metadata=[*metadata, *headers])
 
     def _learn(self, symbol: str) -> None:
         path = "grpc.reflection.v1.ServerReflection/ServerReflectionInfo"

@@ -24,6 +24,8 @@ TYPES = {"float": np.float32, "double": np.float64, "int64": np.int64, "int32": 
 STRAY_SHARE = 0.01
 # So many rows with one value, all of them wrong, are no rounding either.
 GROUP_ROWS_MIN = 3
+# Scores this near are the same, so their labels must be too, but for a few that lie on a threshold.
+SAME_SCORE, STRAY_LABEL_SHARE = 1e-4, 0.001
 # A text becomes a row as wide as the vocabulary.
 ROWS_PER_RUN = 500
 
@@ -64,6 +66,9 @@ class Runner:
 
     def run(self, table: Table) -> Any:
         return _run(self._session, self.feed(table), len(table))
+
+    def labels(self, table: Table) -> np.ndarray:
+        return np.ravel(_run(self._session, self.feed(table), len(table), "label"))
 
     def _sources(self, table: Table) -> Iterator[tuple[Any, list[str]]]:
         inputs = self._session.get_inputs()
@@ -117,7 +122,8 @@ def compare(exported: Exported, table: Table, score: Score, answers: Any, tolera
     """Refuses a file that answers otherwise than the library."""
     if answers is None and exported.answers is not None:
         answers = exported.answers(table.source)  # First, since a library says best what it misses in X.
-    file = score.of(Runner.of(exported).run(table))
+    runner = Runner.of(exported)
+    file = score.of(runner.run(table))
     if answers is None:
         return Compared(file, np.zeros(len(file)), np.ones(len(file), dtype=bool))
     scores = score.of(answers)
@@ -125,6 +131,8 @@ def compare(exported: Exported, table: Table, score: Score, answers: Any, tolera
     limit = tolerance * max(1.0, float(np.nanmax(np.abs(scores))))
     wrong = away > limit
     compared = Compared(scores, away, ~wrong)
+    if exported.labels is not None:
+        _check_labels(exported, runner.labels(table), exported.labels(table.source), answers, away)
     if not wrong.any():
         return compared
     worst = int(np.argmax(away))
@@ -142,6 +150,20 @@ def compare(exported: Exported, table: Table, score: Score, answers: Any, tolera
             f"{said}; nothing was pushed. {int(wrong[gaps].sum()):,} of these have gaps, which the export sends "
             "another way: fill them before the trees with SimpleImputer(strategy='median'), and fit again")
     raise HearthError(f"{said}{exported.suspects}; nothing was pushed. tolerance= says how far it may be")
+
+
+def _check_labels(exported: Exported, served: np.ndarray, own: Any, probabilities: Any, away: np.ndarray) -> None:
+    """Refuses a file whose label is not the library's `predict`. Rounding excuses ties, and rows whose score differs."""
+    ordered = np.sort(np.reshape(probabilities, (len(served), -1)), axis=1)
+    is_clear = (away <= SAME_SCORE) & (ordered.shape[1] > 1) & (np.ptp(ordered[:, -2:], axis=1) > SAME_SCORE)
+    spelled = {str(each): str(each if isinstance(each, str) else int(each)) for each in exported.classes or []}
+    wanted = np.array([spelled.get(str(each), str(each)) for each in np.ravel(own)])
+    wrong = int((is_clear & (served.astype(str) != wanted)).sum())
+    if wrong > max(1, STRAY_LABEL_SHARE * len(served)):
+        raise HearthError(
+            f"in {wrong:,} of {len(served):,} rows the exported label is not what {exported.title} predicts, since the "
+            "model has a threshold or a rule of its own; nothing was pushed. Set the threshold with scikit-learn's "
+            "FixedThresholdClassifier, or push the model without it and give it as bands=")
 
 
 def _check_values(table: Table, wrong: np.ndarray, said: str) -> None:
@@ -174,10 +196,11 @@ def _typed(kind: str, values: np.ndarray) -> np.ndarray:
     return values.astype(TYPES[name])
 
 
-def _run(session: Any, feed: dict[str, np.ndarray], rows: int) -> Any:
-    """What the cluster takes the score from: the output named for probabilities, else the only one of real numbers."""
+def _run(session: Any, feed: dict[str, np.ndarray], rows: int, output: str = "") -> Any:
+    """By default what the cluster takes the score from: the output named for probabilities, else the only real one."""
     real = [each.name for each in session.get_outputs() if "float" in each.type or "double" in each.type]
     named = [name for name in real if "probab" in name.lower()] or real
+    named = [each.name for each in session.get_outputs() if each.name.startswith(output)] if output else named
     if len(named) != 1:
         raise HearthError(f"the file has {len(named)} outputs that could be the score; export one")
     # Many files are exported for a batch of one.

@@ -10,9 +10,12 @@ from onnx import TensorProto
 from . import from_skl2onnx
 from .ensemble import Ensemble, Prediction
 from .errors import converting
-from .fitted import kind, members, reader, unwrapped
+from .fitted import THRESHOLDS, kind, members, reader, unwrapped
 from .graph import Feature, Graph
 from .preprocessing import apply_function, transform
+
+# A score that equals its threshold, as the votes of a forest do, must still reach it in FP32.
+ROUNDING = 1e-6
 
 
 def classes_of(model: Any) -> Optional[list[Any]]:
@@ -25,10 +28,14 @@ def classes_of(model: Any) -> Optional[list[Any]]:
 
 def write_outputs(graph: Graph, model: Any, features: list[Feature], data: Any) -> None:
     """`label` and `probabilities` of a classifier, or `variable` of a regressor."""
-    labels, (values, label, name) = _labels(model), _predict(graph, model, features, data)
+    labels = _labels(model)
+    model, features, data = _last_step(graph, model, features, data, THRESHOLDS)
+    values, label, name = _predict(graph, model, features, data)
     if labels is None:
         graph.output(values, name, TensorProto.FLOAT, [None, 1])
         return
+    if kind(model) in THRESHOLDS:
+        label = graph.add("Gather", labels, _chosen_class(graph, model, values, features, data))
     label = label or graph.add("Gather", labels, graph.add("ArgMax", values, axis=1, keepdims=0))
     graph.output(label, "label", TensorProto.STRING if isinstance(labels[0], str) else TensorProto.INT64, [None])
     graph.output(values, "probabilities", TensorProto.FLOAT, [None, len(labels)])
@@ -39,13 +46,32 @@ def _labels(model: Any) -> Optional[list[Any]]:
     return classes and [str(each) if isinstance(each, str) else int(each) for each in classes]
 
 
-def _last_step(graph: Graph, model: Any, features: list[Feature], data: Any) -> tuple[Any, list[Feature], Any]:
-    model = unwrapped(model)
+def _last_step(graph: Graph, model: Any, features: list[Feature], data: Any,
+               until: tuple[str, ...] = ()) -> tuple[Any, list[Feature], Any]:
+    model = unwrapped(model, until)
     if not hasattr(model, "steps"):
         return model, features, data
     for _, step in model.steps[:-1]:
         features, data = transform(graph, step, features, data)
-    return _last_step(graph, model.steps[-1][1], features, data)
+    return _last_step(graph, model.steps[-1][1], features, data, until)
+
+
+def _chosen_class(graph: Graph, model: Any, probabilities: str, features: list[Feature], data: Any) -> str:
+    """INT64 [rows]: the position of the class that a threshold of scikit-learn chooses."""
+    is_margin = model.response_method == "decision_function"
+    if kind(model) == "TunedThresholdClassifierCV":
+        threshold, positive = model.best_threshold_, model._curve_scorer._get_pos_label()
+    else:
+        threshold, positive = model.threshold, model.pos_label
+    threshold = (0.0 if is_margin else 0.5) if isinstance(threshold, str) else float(threshold)
+    is_second = positive is None or positive == model.classes_[1]
+    if is_margin:
+        margins = graph.matrix(_response(graph, unwrapped(model), "decision_function", features, data))
+        scores = graph.add("Reshape", margins if is_second else graph.add("Neg", margins), [-1])
+    else:
+        scores = graph.add("Gather", probabilities, int(is_second), axis=1)
+    is_positive = graph.add("GreaterOrEqual", scores, threshold - ROUNDING * abs(threshold))
+    return graph.add("Where", is_positive, int(is_second), int(not is_second))
 
 
 def _predict(graph: Graph, model: Any, features: list[Feature], data: Any) -> Prediction:

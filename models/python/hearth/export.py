@@ -53,6 +53,7 @@ class Exported:
     ranks: str = ""  # ANOMALY or HAZARD, if its score only orders the rows.
     columns: dict[str, Column] = field(default_factory=dict)
     tokenizer: bytes = b""  # If set, the file takes the tokens of a text.
+    labels: Optional[Callable[[Any], Any]] = None  # The library's `predict`, if the file has the output `label`.
     suspects: str = ""  # Appended to the message if the comparison fails.
 
 
@@ -140,8 +141,9 @@ def _tabular(model: Any, table: Table) -> Exported:
     steps = ", ".join(dict.fromkeys(graph.delegated))
     cause = steps and f" (the likely cause is skl2onnx's FP32 conversion of {steps})"
     answers = partial(_anomaly_scores, model) if ranks == ANOMALY else partial(_predict, model, classes is not None)
+    labels = partial(_predict, model, False) if classes is not None and hasattr(model, "predict_proba") else None
     return Exported(graph.to_bytes(), title, answers, classes, meaning=MEANINGS.get(ranks, ""), ranks=ranks,
-                    columns=columns, suspects=cause)
+                    columns=columns, labels=labels, suspects=cause)
 
 
 def _inputs(graph: Graph, model: Any, table: Table) -> tuple[list[Feature], dict[str, Column]]:

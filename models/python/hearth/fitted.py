@@ -16,6 +16,7 @@ from .scorecard import Scorecard
 from .table import Table, is_missing
 
 READERS = {"lightgbm": from_lightgbm, "xgboost": from_xgboost, "catboost": from_catboost}
+THRESHOLDS = ("TunedThresholdClassifierCV", "FixedThresholdClassifier")
 ENCODERS = ("OneHotEncoder", "OrdinalEncoder", "TargetEncoder")
 
 
@@ -37,12 +38,14 @@ def reader(model: Any) -> Any:
     return next((READERS[each] for each in libraries(model) if each in READERS), None)
 
 
-def unwrapped(model: Any) -> Any:
-    """Without the wrappers that leave predictions as they are."""
+def unwrapped(model: Any, until: tuple[str, ...] = ()) -> Any:
+    """Without the wrappers that leave scores as they are, except the kinds in `until`. THRESHOLDS change the label."""
+    if kind(model) in until:
+        return model
+    if kind(model) in ("FrozenEstimator", *THRESHOLDS):
+        return unwrapped(vars(model).get("estimator_", model.estimator), until)
     if hasattr(model, "best_estimator_"):
-        return unwrapped(model.best_estimator_)
-    if kind(model) in ("FrozenEstimator", "TunedThresholdClassifierCV", "FixedThresholdClassifier"):
-        return unwrapped(vars(model).get("estimator_", model.estimator))
+        return unwrapped(model.best_estimator_, until)
     return model
 
 

@@ -116,15 +116,20 @@ impl Registry {
         Ok(())
     }
 
-    /// Takes up the version that was active before, and returns it. No gate stops it.
-    pub fn rollback(&mut self, name: &str, by: &By<'_>) -> Result<String, Error> {
-        let entry = self.entry(name)?;
-        let fit = |version: &&String| {
+    /// The version that [`Self::rollback`] would take up.
+    pub fn previous(&self, name: &str) -> Option<&String> {
+        let entry = self.entry(name).ok()?;
+        entry.history.iter().rev().find(|version| {
             entry.versions.get(*version).is_some_and(|each| {
                 matches!(each.status, Status::Approved | Status::Shadow | Status::Canary)
             })
-        };
-        let Some(previous) = entry.history.iter().rev().find(fit).cloned() else {
+        })
+    }
+
+    /// Takes up the version that was active before, and returns it. No gate stops it.
+    pub fn rollback(&mut self, name: &str, by: &By<'_>) -> Result<String, Error> {
+        let entry = self.entry(name)?;
+        let Some(previous) = self.previous(name).cloned() else {
             return Err(Error::Illegal(format!(
                 "model {name} has no earlier version to go back to; activate one, or end a canary with `--share 0`"
             )));

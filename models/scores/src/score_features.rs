@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 pub struct FeatureInputs<'a, R> {
     pub rows: &'a R,
     pub scores: &'a Scores,
+    pub withdrawn: Option<&'a registers::Tombstones>,
 }
 
 impl<R: RowSource> RowSource for FeatureInputs<'_, R> {
@@ -20,6 +21,11 @@ impl<R: RowSource> RowSource for FeatureInputs<'_, R> {
 
     fn correction(&self, table: usize, key: Key<'_>) -> Option<Cells<'_>> {
         self.rows.correction(table, key)
+    }
+
+    fn is_withdrawn(&self, table: usize, key: Key<'_>) -> bool {
+        let both = self.withdrawn.zip(schema::civil::TABLES.get(table));
+        both.is_some_and(|(withdrawn, table)| withdrawn.has(table, key.bytes()))
     }
 
     fn select(&self, query: &RowQuery<'_>) -> Vec<(i64, Cells<'_>)> {

@@ -52,7 +52,12 @@ impl Loaded {
         let readings = record.features.iter().enumerate();
         let measured = readings.map(|(at, it)| self.is_measured(at, it.value, &it.status));
         let is_faulty = record.features.iter().any(|it| it.status == Status::Faulty.as_str());
-        unknown_if(is_faulty, self.manifest().grade(score, measured))
+        let mut grade = self.manifest().grade(score, measured);
+        // Up to 1.1, a version without `[coverage]` gave the band of its score even if nothing was measured.
+        if self.manifest().coverage.is_none() && record.band != models::UNKNOWN_BAND {
+            grade.band = self.manifest().band(score).unwrap_or_default();
+        }
+        unknown_if(is_faulty, grade)
     }
 
     /// What the reasons of a row rest on: which features are measured, which of these are 0, and the whole part

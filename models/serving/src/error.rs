@@ -13,9 +13,7 @@ pub enum ServingError {
     /// Not served until a person changes that: switched off, or not active.
     #[error("{said}")]
     Off { said: String },
-    #[error(
-        "there is no {kind} {entity:?} in the registers or the events: check the key, or load it first"
-    )]
+    #[error("there is no {kind} {entity:?}: check the key, or load its row first")]
     UnknownEntity { kind: String, entity: String },
     #[error(
         "{model} is not run for {entity:?}, by its manifest: missing or too old: {}",

@@ -56,7 +56,7 @@ pub use models::Models;
 pub use reasons::{NOT_MEASURED, reasons};
 pub use route::Routed;
 pub use row_rules::{RowFound, RowRules};
-pub use rows::{Gaps, Rows};
+pub use rows::{Gaps, Given, Rows};
 pub use runs::{Counted, Moments, Runs, Tally};
 pub use scored::UNMEASURED;
 pub use scored::{Row, Scored, feature_hash};

@@ -158,6 +158,15 @@ impl Loaded {
         self.view.as_ref()
     }
 
+    /// The first request value that has no default and is not among `sent`. A version that lacks one when nothing
+    /// is sent answers only calls: the stream and backtests would have to invent it.
+    pub fn lacking_request(&self, sent: &[Option<f64>]) -> Option<&str> {
+        let mut values = self.view.as_ref()?.request().iter().enumerate();
+        let is_sent = |at: usize| sent.get(at).is_some_and(Option::is_some);
+        let (_, lacking) = values.find(|(at, value)| value.default.is_none() && !is_sent(*at))?;
+        Some(&lacking.name)
+    }
+
     /// What turned the score into a band.
     pub fn policy(&self) -> String {
         let bands: Vec<String> = self

@@ -1,17 +1,16 @@
-//! The models of a node, and scores by entity.
+//! The models of a node.
 
 use crate::archive::Archive;
 use crate::deaths::Deaths;
 use crate::lazy_model::LazyModel;
-use crate::rows::no_view;
 use crate::validator::{Finding, Trial, Validator};
 use crate::watch::Groups;
 use crate::wording::Wording;
-use crate::{Loaded, Row, RowRules, Runs, Scored, ServingError, Shadows};
+use crate::{Loaded, RowRules, Runs, ServingError, Shadows};
 use bytes::Bytes;
 use config::ValidatorLimits;
-use features::{Asked, FeatureVector, FeatureView};
-use models::{Batch, Footprint, Manifest, Outcome, Repository, Runtime, Verdict};
+use features::FeatureView;
+use models::{Footprint, Manifest, Outcome, Repository, Runtime, Verdict};
 use parking_lot::{Mutex, RwLock};
 use schema::EntityKind;
 use scores::ScoringState;
@@ -21,7 +20,6 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::time::Instant;
 use tokio::sync::Notify;
 
 /// The models of this node.
@@ -130,71 +128,6 @@ impl Models {
 
     pub fn all_loaded(&self) -> Vec<Arc<Loaded>> {
         self.loaded.read().values().cloned().collect()
-    }
-
-    /// The row of the model's view for an entity, by the manifest's policy for what is missing.
-    pub fn read_row(
-        &self,
-        state: &dyn ScoringState,
-        loaded: &Loaded,
-        (entity, request): (&str, &[Option<f64>]),
-    ) -> Result<Row, ServingError> {
-        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
-        crate::rows::check_unrestricted(state, loaded, entity)?;
-        let rows = &state.inputs();
-        let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
-        let mut vector = state.features().read_asked(view, &asked);
-        if !vector.is_found() {
-            let (kind, entity) = (view.entity_name().to_owned(), entity.to_owned());
-            return Err(ServingError::UnknownEntity { kind, entity });
-        }
-        let FeatureVector { values, statuses, event_times_us, as_of_us, .. } = &mut vector;
-        if loaded.rules().keep(values, statuses, event_times_us, *as_of_us).is_refused {
-            let features = loaded.rules().refused(view.names(), statuses);
-            let features = features.map(str::to_owned).collect();
-            let (model, entity) = (loaded.name().to_owned(), entity.to_owned());
-            return Err(ServingError::Missing { model, entity, features });
-        }
-        loaded.mark_faulty(state, entity, statuses);
-        if let Some(why) = loaded.rules().why_not(view.names(), values) {
-            let (model, entity) = (loaded.name().to_owned(), entity.to_owned());
-            return Err(ServingError::NotFor { model, entity, why });
-        }
-        let groups = self.groups.of(state, loaded, entity);
-        let departed = state.is_vacated(view.entity(), entity);
-        Ok(Row { entity: entity.to_owned(), vector, log_index: state.applied(), groups, departed })
-    }
-
-    pub fn score_row(
-        &self,
-        loaded: &Loaded,
-        row: Row,
-        explain: bool,
-    ) -> Result<Scored, ServingError> {
-        let begun = Instant::now();
-        let scores = loaded.model().score_batch(Batch::of_vector(&row.vector));
-        loaded.runs.count(begun, 1, scores.is_ok());
-        let score = scores?.first().map(|score| f64::from(*score));
-        let score =
-            score.ok_or_else(|| ServingError::Failed("the model gave no score".to_owned()))?;
-        let (values, statuses) = (&row.vector.values, &row.vector.statuses);
-        loaded.watch().observe(values, statuses, score, row.groups);
-        let grade = loaded.grade(score, values, statuses);
-        let mut scored = Scored {
-            score,
-            band: grade.band.to_owned(),
-            coverage: grade.coverage,
-            base: 0.0,
-            link: "",
-            contributions: Vec::new(),
-            unexplained: None,
-            log_index: row.log_index,
-            row,
-        };
-        if explain {
-            scored.explain(loaded)?;
-        }
-        Ok(scored)
     }
 
     /// Checks a package as it would be served, in a process of its own; called before it is let into

@@ -65,6 +65,14 @@ pub fn of_view(
 ) -> Result<Vec<String>, ServingError> {
     let Some(view) = view else { return Ok(Vec::new()) };
     let manifest = package.manifest();
+    let needed = view.request().iter().find(|value| value.default.is_none());
+    if let Some(value) = needed.filter(|_| manifest.alert.is_some()) {
+        return Err(ServingError::Invalid(format!(
+            "the alert could never open a case: the model needs request value `{}`, so it answers only calls; \
+             leave the alert out, or give the value a default",
+            value.name
+        )));
+    }
     let warning = manifest
         .confirm
         .map_or(Ok(None), |it| it.check_inputs(view, package.golden().ok().flatten().as_ref()))
@@ -133,6 +141,9 @@ fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
     let mut notes = Vec::new();
     let expiring = loaded.rules().replaced_when_old(view);
     notes.extend(of_nan_defaults(loaded, view));
+    notes.extend(loaded.lacking_request(&[]).map(|name| {
+        format!("it needs request value `{name}`, so it answers only calls and scores no events")
+    }));
     if !expiring.is_empty() {
         notes.push(format!(
             "the default replaces a measured value of {} once it is stale (ttl_us, max_age_s); to keep \

@@ -23,17 +23,19 @@ impl Models {
         name: &str,
         version: &str,
     ) -> Result<Routed, ServingError> {
+        let loaded =
+            |known: &models::Version| Some((known.share, self.find(name, &known.version).ok()?));
         if !version.is_empty() {
+            // A call that names the active version is compared with the shadow too.
             let stable = self.resolve(state, name, version)?;
-            return Ok(Routed { stable, canary: None, shadow: None });
+            let route = state.scoring().registry.route(name).ok();
+            let shadow = route.filter(|it| it.active.version == version).and_then(|it| it.shadow);
+            return Ok(Routed { stable, canary: None, shadow: shadow.and_then(loaded) });
         }
         let route = state.scoring().registry.route(name)?;
         let stable = self.find(name, &route.active.version)?;
         let canary = route.canary.map(|known| (known.share, self.find(name, &known.version)));
-        let shadow = route
-            .shadow
-            .and_then(|known| Some((known.share, self.find(name, &known.version).ok()?)));
-        Ok(Routed { stable, canary, shadow })
+        Ok(Routed { stable, canary, shadow: route.shadow.and_then(loaded) })
     }
 }
 
@@ -59,7 +61,7 @@ impl Routed {
     }
 
     /// The versions that answer and are loaded: the active one, then the canary.
-    pub(crate) fn answering(&self) -> impl Iterator<Item = &Arc<Loaded>> {
+    pub fn answering(&self) -> impl Iterator<Item = &Arc<Loaded>> {
         std::iter::once(&self.stable).chain(self.canary.iter().flat_map(|(_, canary)| canary))
     }
 

@@ -1,9 +1,21 @@
 //! Rows of several entities of one model, read at one moment of the state.
 
 use crate::watch::Codes;
-use crate::{Loaded, Models, Sent, ServingError};
-use features::{Asked, FeatureRows, Status, Store};
+use crate::{Loaded, Models, Row, ServingError};
+use features::{Asked, FeatureRows, FeatureVector, FeatureView, Override, Status, Store};
 use scores::ScoringState;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// What a caller sends for one row beside its key, in the terms of one view.
+#[derive(Clone, Debug, Default)]
+pub struct Given {
+    /// In the order of [`FeatureView::request`]; empty if nothing was sent.
+    pub request: Vec<Option<f64>>,
+    pub overrides: Vec<Override>,
+    /// The key may be an identifier of the caller's own, because the caller supplies the features.
+    pub is_key_optional: bool,
+}
 
 /// Rows as a model reads them, with what is known about them.
 #[derive(Clone, Debug, Default)]
@@ -15,12 +27,12 @@ pub struct Rows {
     pub log_index: u64,
     /// The event time of the oldest value of all; nothing where none has a time.
     pub oldest_us: Option<i64>,
-    /// Rows of entities that nobody knows: they hold defaults, and are not to be scored.
-    pub unknown: Vec<usize>,
-    /// Rows of entities for whom the model is not, by its manifest: not to be scored either.
-    pub not_for: Vec<usize>,
-    /// Rows of entities whose people have all died or moved away. They are scored.
-    pub departed: Vec<usize>,
+    /// The time that windows and ages were read at.
+    pub as_of_us: i64,
+    /// The rows that get no score, each with the reason.
+    pub refused: BTreeMap<usize, ServingError>,
+    /// For each row, whether all people of its entity have died or moved away; `None` without an entity.
+    pub departed: Vec<Option<bool>>,
     /// The groups of each entity, for the rates by group.
     pub groups: Vec<Codes>,
     has_gaps: bool,
@@ -34,57 +46,56 @@ pub struct Gaps {
 }
 
 impl Models {
-    /// The rows of some entities, by the manifest's policy for what is missing or stale. An entity
-    /// that nobody knows is an error where it is alone, where no other row is known either, or where
-    /// the policy refuses rows; else it is one of `unknown`.
-    pub fn read_rows<'a>(
+    /// One row for each of `given`, by the manifest's policy for what is missing or stale. A row that may not be
+    /// scored is among [`Rows::refused`]. Without `keys`, the rows consist of what is given.
+    pub fn read_rows(
         &self,
         state: &dyn ScoringState,
         loaded: &Loaded,
-        entities: impl ExactSizeIterator<Item = &'a str>,
-        sent: &Sent,
+        keys: Option<&[&str]>,
+        given: &[Result<Given, ServingError>],
     ) -> Result<Rows, ServingError> {
-        let count = entities.len();
-        let mut rows = Rows::open(state, loaded, count)?;
-        let entities: Vec<&str> = entities.collect();
-        for (at, &entity) in entities.iter().enumerate() {
-            look_ahead(state, loaded, &entities, at);
-            if let Err(refusal) = check_unrestricted(state, loaded, entity) {
-                if count == 1 {
-                    return Err(refusal);
-                }
-                // The row of nobody, so that no value of theirs is read.
-                rows.add(state, loaded, ("", sent.row(at)))?;
-                rows.groups.push(self.groups().of(state, loaded, ""));
-                rows.not_for.push(at);
-                continue;
-            }
-            let is_known = rows.add(state, loaded, (entity, sent.row(at)))?;
-            rows.groups.push(self.groups().of(state, loaded, entity));
-            if is_known {
-                if loaded.view().is_some_and(|view| state.is_vacated(view.entity(), entity)) {
-                    rows.departed.push(at);
-                }
-                if let Some(why) = rows.why_not_last(loaded) {
-                    rows.not_for.push(at);
-                    if count == 1 {
-                        let (model, entity) = (loaded.name().to_owned(), entity.to_owned());
-                        return Err(ServingError::NotFor { model, entity, why });
-                    }
-                }
-                continue;
-            }
-            rows.unknown.push(at);
-            if rows.unknown.len() == count || loaded.rules().can_refuse() {
-                let kind = loaded.manifest().entity.clone();
-                return Err(ServingError::UnknownEntity { kind, entity: entity.to_owned() });
+        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let mut rows = Rows::open(state, loaded, given.len())?;
+        for (at, given) in given.iter().enumerate() {
+            look_ahead(state, loaded, keys.unwrap_or_default(), at);
+            let (key, from) = (keys.map(|keys| keys[at]), at * rows.width);
+            let given = given.as_ref().map_err(Clone::clone);
+            let added = given.and_then(|given| rows.add_given(state, loaded, key, given));
+            let entity = key.filter(|_| matches!(added, Ok(true)));
+            rows.groups
+                .push(entity.map(|it| self.groups().of(state, loaded, it)).unwrap_or_default());
+            rows.departed.push(entity.map(|it| state.is_vacated(view.entity(), it)));
+            rows.refused.extend(added.err().map(|error| (at, error)));
+            if rows.features.values.len() == from {
+                state.features().read_given_into(view, &[], &[], &mut rows.features);
+                rows.features.statuses[from..].fill(Status::NotFound);
             }
         }
         Ok(rows)
     }
+
+    /// The same for one entity.
+    pub fn read_row(
+        &self,
+        state: &dyn ScoringState,
+        loaded: &Loaded,
+        (entity, request): (&str, &[Option<f64>]),
+    ) -> Result<Row, ServingError> {
+        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let given = Given { request: request.to_vec(), ..Given::default() };
+        let mut rows = self.read_rows(state, loaded, Some(&[entity]), &[Ok(given)])?;
+        rows.refused.remove(&0).map_or_else(|| Ok(rows.to_row(view, 0, entity)), Err)
+    }
 }
 
 impl Rows {
+    /// Rows of values that a caller sent, which have no statuses and no times.
+    pub fn of_values(features: FeatureRows, count: usize) -> Self {
+        let width = features.values.len().checked_div(count).unwrap_or(0);
+        Self { features, width, ..Self::default() }
+    }
+
     /// No row yet, and room for so many.
     pub fn open(
         state: &dyn ScoringState,
@@ -93,21 +104,64 @@ impl Rows {
     ) -> Result<Self, ServingError> {
         let width = loaded.view().ok_or_else(|| no_view(loaded))?.features().len();
         let features = FeatureRows::with_capacity(count * width);
-        Ok(Self { features, width, log_index: state.applied(), ..Self::default() })
+        let as_of_us = state.clock_us().max(state.features().now_us());
+        Ok(Self { features, width, log_index: state.applied(), as_of_us, ..Self::default() })
     }
 
-    /// Puts the row of one entity behind the others and says whether anybody knows it; an error, and no
-    /// row, where the manifest refuses it.
-    pub fn add(
+    /// Appends a row and says whether it is of an entity. After an error the row may be there or not.
+    fn add_given(
         &mut self,
         state: &dyn ScoringState,
         loaded: &Loaded,
-        asked: (&str, &[Option<f64>]),
+        key: Option<&str>,
+        Given { request, overrides, is_key_optional }: &Given,
     ) -> Result<bool, ServingError> {
-        self.add_window(state, loaded, asked, None)
+        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let (entity, from) = (key.unwrap_or_default(), self.features.values.len());
+        check_unrestricted(state, loaded, entity)?;
+        let (store, rows) = (state.features(), &state.inputs());
+        let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
+        let may_stand_alone = key.is_none() || (*is_key_optional && !overrides.is_empty());
+        let mut is_entity = false;
+        let added = self.add_with(state, loaded, entity, |into| {
+            is_entity = key.is_some() && store.read_overridden_into(view, &asked, overrides, into);
+            if !is_entity && may_stand_alone {
+                into.truncate(from);
+                store.read_given_into(view, request, overrides, into);
+            }
+            is_entity || may_stand_alone
+        });
+        let is_given = |at| overrides.iter().any(|it| it.feature == at);
+        if let Some(name) = loaded.lacking_request(request)
+            && is_entity
+            && !(0..self.width).all(is_given)
+        {
+            return Err(ServingError::Invalid(format!(
+                "view {} needs request value `{name}`, which has no default: send it along",
+                view.name()
+            )));
+        }
+        if !added? {
+            let (kind, entity) = (view.entity_name().to_owned(), entity.to_owned());
+            return Err(ServingError::UnknownEntity { kind, entity });
+        }
+        let (values, statuses) = (&self.features.values[from..], &self.features.statuses[from..]);
+        // Without an entity, only a value that was given can put the row outside `[applies]`.
+        let is_outside = |at: usize| {
+            let span = loaded.manifest().applies.of(&view.names()[at]);
+            statuses[at].is_found() && span.is_some_and(|span| !span.holds(values[at]))
+        };
+        match loaded.rules().why_not(view.names(), values) {
+            Some(why) if is_entity || (0..values.len()).any(is_outside) => {
+                let (model, entity) = (loaded.name().to_owned(), entity.to_owned());
+                Err(ServingError::NotFor { model, entity, why })
+            }
+            _ => Ok(is_entity),
+        }
     }
 
-    /// [`Self::add`] with sequences that end at a given time instead of at their newest sample.
+    /// Appends the row of one entity and says whether anybody knows it; an error, and no row, where the manifest
+    /// refuses it. Its sequences end at `end_us`, or else at their newest sample.
     pub(crate) fn add_window(
         &mut self,
         state: &dyn ScoringState,
@@ -124,7 +178,7 @@ impl Rows {
         })
     }
 
-    /// [`Self::add`] with a row that `fill` appends.
+    /// [`Self::add_window`] with a row that `fill` appends.
     pub(crate) fn add_with(
         &mut self,
         state: &dyn ScoringState,
@@ -175,7 +229,7 @@ pub(crate) fn look_ahead(
 }
 
 /// No model is for a restricted or erased person.
-pub(crate) fn check_unrestricted(
+fn check_unrestricted(
     state: &dyn ScoringState,
     loaded: &Loaded,
     entity: &str,
@@ -191,7 +245,7 @@ pub(crate) fn check_unrestricted(
     })
 }
 
-pub(crate) fn no_view(loaded: &Loaded) -> ServingError {
+fn no_view(loaded: &Loaded) -> ServingError {
     ServingError::Invalid(format!(
         "model {} has no feature view: send its features, not an entity",
         loaded.name()
@@ -235,16 +289,22 @@ impl Rows {
         gaps
     }
 
-    /// The rows that have no score.
-    pub fn unscored(&self) -> Vec<usize> {
-        self.unknown.iter().chain(&self.not_for).copied().collect()
-    }
-
-    /// Why the model is not for whom the newest row is of.
-    fn why_not_last(&self, loaded: &Loaded) -> Option<String> {
-        let values = &self.features.values;
-        let row = values.get(values.len().checked_sub(self.width)?..)?;
-        loaded.rules().why_not(&loaded.manifest().features, row)
+    /// A copy of one row.
+    pub fn to_row(&self, view: &FeatureView, row: usize, entity: &str) -> Row {
+        let (from, read) = (row * self.width, &self.features);
+        let payloads = read.payloads.range(from..from + self.width);
+        let vector = FeatureVector {
+            view: view.name().into(),
+            fingerprint: Arc::clone(view.fingerprint()),
+            names: Arc::clone(view.names()),
+            values: self.row(row, &read.values).to_vec(),
+            statuses: self.row(row, &read.statuses).to_vec(),
+            event_times_us: self.row(row, &read.event_times_us).to_vec(),
+            payloads: payloads.map(|(at, payload)| (at - from, payload.clone())).collect(),
+            as_of_us: self.as_of_us,
+        };
+        let departed = self.departed.get(row) == Some(&Some(true));
+        Row { entity: entity.to_owned(), vector, log_index: self.log_index, departed }
     }
 
     /// The event time of the oldest value of one row; 0 where none has a time.
@@ -253,7 +313,8 @@ impl Rows {
         times.copied().filter(|at_us| *at_us != 0).min().unwrap_or(0)
     }
 
-    fn row<'a, T>(&self, row: usize, all: &'a [T]) -> &'a [T] {
+    /// One row's part of a list of [`Self::features`]; empty if the list is.
+    pub fn row<'a, T>(&self, row: usize, all: &'a [T]) -> &'a [T] {
         all.get(row * self.width..(row + 1) * self.width).unwrap_or(&[])
     }
 }

@@ -96,7 +96,7 @@ impl Batch {
 
 impl Runs {
     /// A run that is nothing but the run.
-    pub(crate) fn count(&self, begun: Instant, rows: u64, good: bool) {
+    pub fn count(&self, begun: Instant, rows: u64, good: bool) {
         let moments = Moments {
             begun,
             admitted: begun,

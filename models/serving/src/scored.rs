@@ -1,6 +1,5 @@
 //! Rows as models read them, and scores with everything that they were made from.
 
-use crate::watch::Codes;
 use crate::{Batch, Loaded, ServingError};
 use features::shown;
 use features::{FeatureVector, FeatureView, Payload, Status};
@@ -14,8 +13,6 @@ pub struct Row {
     pub entity: String,
     pub vector: FeatureVector,
     pub log_index: u64,
-    /// The groups of the entity, for the rates by group.
-    pub groups: Codes,
     /// Everybody whom the entity concerns has died or moved away.
     pub departed: bool,
 }
@@ -64,8 +61,24 @@ pub struct Scored {
 }
 
 impl Scored {
+    /// A score that `loaded` has given for this row.
+    pub fn new(loaded: &Loaded, row: Row, score: f64) -> Self {
+        let grade = loaded.grade(score, &row.vector.values, &row.vector.statuses);
+        Self {
+            score,
+            band: grade.band.to_owned(),
+            coverage: grade.coverage,
+            base: 0.0,
+            link: "",
+            contributions: Vec::new(),
+            unexplained: None,
+            log_index: row.log_index,
+            row,
+        }
+    }
+
     /// Adds what each feature did to the score. A model that cannot be explained is still scored.
-    pub(crate) fn explain(&mut self, loaded: &Loaded) -> Result<(), ServingError> {
+    pub fn explain(&mut self, loaded: &Loaded) -> Result<(), ServingError> {
         let vector = &self.row.vector;
         let explanation = match loaded.explain(Batch::of_vector(vector)) {
             Ok(explanation) => explanation,

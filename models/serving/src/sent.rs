@@ -1,5 +1,6 @@
 //! Values that come with a call, for the expressions of a view.
 
+use crate::{Given, ServingError};
 use features::FeatureView;
 
 /// A row for each entity of the call, or one for all of them, in the order of [`FeatureView::request`].
@@ -52,38 +53,25 @@ impl Sent {
         self.values.get(at * self.width..(at + 1) * self.width).unwrap_or(&[])
     }
 
+    /// The request values of some rows. A row that was refused has none.
+    pub fn of_rows(view: &FeatureView, rows: &[Result<Given, ServingError>]) -> Self {
+        let width = view.request().len();
+        let cells = rows.iter().flat_map(|row| {
+            (0..width).map(move |at| row.as_ref().ok()?.request.get(at).copied().flatten())
+        });
+        Self { width, values: cells.collect() }
+    }
+
     /// The values of these entities as another view takes them, by their names; what it does not know is
-    /// left out. The error says what it needs beside.
-    pub(crate) fn translated(
-        &self,
-        rows: &[usize],
-        from: &FeatureView,
-        to: &FeatureView,
-    ) -> Result<Self, String> {
+    /// left out.
+    pub(crate) fn translated(&self, rows: &[usize], from: &FeatureView, to: &FeatureView) -> Self {
         let place = |name: &str| from.request().iter().position(|value| value.name == name);
         let places: Vec<_> = to.request().iter().map(|value| place(&value.name)).collect();
         let cells = rows.iter().flat_map(|row| {
             let row = self.row(*row);
             places.iter().map(move |place| row.get((*place)?).copied().flatten())
         });
-        let sent = Self { width: places.len(), values: cells.collect() };
-        sent.check(to).map(|()| sent)
-    }
-
-    /// Refuses a call that lacks a value for which the view has no default.
-    pub fn check(&self, view: &FeatureView) -> Result<(), String> {
-        let mut needed = view.request().iter().enumerate();
-        let first = self.values.get(..self.width).unwrap_or(&[]);
-        let lacking = needed.find(|(at, value)| {
-            value.default.is_none() && first.get(*at).copied().flatten().is_none()
-        });
-        lacking.map_or(Ok(()), |(_, value)| {
-            Err(format!(
-                "view {} needs request value `{}`, which has no default: send it along",
-                view.name(),
-                value.name
-            ))
-        })
+        Self { width: places.len(), values: cells.collect() }
     }
 }
 
@@ -122,7 +110,7 @@ mod tests {
         let sent = Sent::of(&view(), 2, &columns).unwrap();
         assert_eq!(sent.row(0), [Some(1.0), Some(3.0)]);
         assert_eq!(sent.row(1), [Some(2.0), Some(3.0)]);
-        assert!(sent.row(2).is_empty() && sent.check(&view()).is_ok());
+        assert!(sent.row(2).is_empty());
         assert!(Sent::default().row(7).is_empty());
     }
 
@@ -134,9 +122,5 @@ mod tests {
         assert!(said(&[("visits", vec![1.0, f64::NAN])]).contains("row 1: not a finite"));
         let twice = [("visits", vec![1.0]), ("request.visits", vec![1.0])];
         assert!(said(&twice).contains("twice"));
-        let weight = Sent::of(&view(), 2, &[("weight", vec![1.0])]).unwrap();
-        for sent in [weight, Sent::default()] {
-            assert!(sent.check(&view()).unwrap_err().contains("needs request value `visits`"));
-        }
     }
 }

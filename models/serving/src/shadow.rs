@@ -46,7 +46,7 @@ struct Answered {
 pub enum Asked {
     /// Rows of features, whose they are where that is known, and what came with the call where the
     /// version in shadow has another view.
-    Rows { values: FeatureRows, entities: Vec<String>, sent: Result<Sent, String> },
+    Rows { values: FeatureRows, entities: Vec<String>, sent: Sent },
     /// The inputs of the file itself.
     Inputs(Vec<Tensor>),
 }
@@ -91,7 +91,7 @@ impl Models {
         if let Some(shadow) = shadow {
             let sent = match (beside.answered.view(), shadow.view()) {
                 (Some(from), Some(to)) => beside.sent.translated(&places, from, to),
-                _ => Ok(Sent::default()),
+                _ => Sent::default(),
             };
             self.offer(beside, shadow, (Asked::Rows { values, entities: own, sent }, scores));
         }
@@ -265,7 +265,6 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
         return Err(ServingError::Invalid(said.to_owned()));
     }
     // Another view: its own rows, as they are by now.
-    let sent = sent.as_ref().map_err(|said| ServingError::Invalid(said.clone()))?;
     let mut own = FeatureRows::default();
     for (at, entity) in entities.iter().enumerate() {
         let asked = (entity.as_str(), sent.row(at));

@@ -21,6 +21,7 @@ use crate::{Batch, Datatype, Error, Layout, Model, Structure, Tensor, TensorSpec
 pub(crate) const RUN_ROWS: usize = 256;
 
 /// A model file in memory, ready to run.
+#[expect(clippy::struct_excessive_bools, reason = "independent properties of the file")]
 pub struct OnnxModel {
     workers: Vec<Mutex<Worker>>,
     next: AtomicUsize,
@@ -43,6 +44,8 @@ pub struct OnnxModel {
     pub(super) pairs: bool,
     /// Whether a row's score would depend on the other rows of its batch. Each row is then run alone.
     pub(super) mixes_rows: bool,
+    /// Whether running rows alone changes what their scores mean.
+    needs_batch: bool,
     /// Whether the file says what becomes of a missing value.
     says_gaps: bool,
     encoder: Option<TextEncoder>,
@@ -116,6 +119,7 @@ impl OnnxModel {
             fixed_rows,
             pairs: false,
             mixes_rows: false,
+            needs_batch: false,
             says_gaps: !unsaid_gaps,
             encoder,
             runs: Frequent::default(),
@@ -138,10 +142,12 @@ impl OnnxModel {
                 .push(Mutex::new(Worker { session: runtime.open(&bytes)?, score_only: None }));
         }
         model.warm_up()?;
-        model.mixes_rows = runtime.isolates_rows
+        let mixes_rows = runtime.isolates_rows
             && model.encoder.is_none()
             && model.own.is_none()
             && model.finds_mixing(&bytes, golden);
+        model.needs_batch = mixes_rows && model.loses_scores_alone(&bytes, golden.values());
+        model.mixes_rows = mixes_rows;
         model.pairs = if model.encoder.is_some() || model.mixes_rows {
             false
         } else if layout.has_payloads() {
@@ -335,6 +341,10 @@ impl Model for OnnxModel {
             _ => *scores = self.score(rows, n)?,
         }
         Ok(())
+    }
+
+    fn needs_batch(&self) -> bool {
+        self.needs_batch
     }
 
     fn says_gaps(&self) -> bool {

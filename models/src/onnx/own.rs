@@ -13,6 +13,19 @@ use crate::{Batch, Data, Datatype, Error, Model as _, Tensor};
 const BLOCK: usize = 512;
 /// Rows that are asked one by one.
 const ALONE: usize = 64;
+/// What rows that are run alone must keep of their scores in a batch: a share of the spread, and the correlation.
+const SPREAD_MIN: f64 = 0.01;
+const CORRELATION_MIN: f64 = 0.98;
+
+fn deviations(scores: &[f32]) -> Vec<f64> {
+    let mean = scores.iter().copied().map(f64::from).sum::<f64>() / scores.len() as f64;
+    scores.iter().map(|score| f64::from(*score) - mean).collect()
+}
+
+fn quantizes_batches(file: &[u8]) -> bool {
+    const OPERATOR: &[u8] = b"DynamicQuantize";
+    file.windows(OPERATOR.len()).any(|it| it == OPERATOR)
+}
 
 /// Our evaluator, after every bit was compared.
 #[derive(Debug)]
@@ -88,10 +101,9 @@ impl OnnxModel {
     /// Whether the file takes a scale or a statistic from the whole batch. Dynamic quantisation always does. Otherwise
     /// a row is tried beside itself and beside a row of large numbers.
     pub(super) fn finds_mixing(&self, bytes: &[u8], golden: Batch<'_>) -> bool {
-        const OPERATOR: &[u8] = b"DynamicQuantize";
         let mut ends = self.inputs.iter().chain(&self.outputs[..self.own_outputs]);
         let has_rows = ends.all(|it| it.shape.first() == Some(&-1));
-        if has_rows && bytes.windows(OPERATOR.len()).any(|it| it == OPERATOR) {
+        if has_rows && quantizes_batches(bytes) {
             return true;
         }
         let Some(width) = self.width.filter(|_| has_rows && self.has_score()) else { return false };
@@ -107,18 +119,41 @@ impl OnnxModel {
     /// multiplies matrices. Such a row is then run twice over, as a batch of two.
     pub(super) fn differs_alone(&self, golden: &[f32]) -> bool {
         let Some(width) = self.width.filter(|_| self.has_score()) else { return false };
+        let rows = self.trial_rows(golden, width);
+        self.any_differs_alone(Batch::numbers(&rows, rows.len() / width))
+    }
+
+    /// Whether rows that are run alone lose what tells them apart in a batch, as after a normalisation by the batch.
+    /// Quantisation by the batch only rounds differently, so there the scores must have become equal.
+    pub(super) fn loses_scores_alone(&self, bytes: &[u8], golden: &[f32]) -> bool {
+        let Some(width) = self.width.filter(|_| self.has_score()) else { return false };
+        let rows = self.trial_rows(golden, width);
+        let batch = Batch::numbers(&rows, rows.len() / width);
+        let alone: Option<Vec<f32>> =
+            batch.rows().map(|row| self.score_batch(row).ok()?.pop()).collect();
+        let (Some(alone), Ok(together)) = (alone, self.score_batch(batch)) else { return false };
+        let (alone, together) = (deviations(&alone), deviations(&together));
+        let product = |a: &[f64], b: &[f64]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f64>();
+        let [own, whole] = [&alone, &together].map(|it| product(it, it).sqrt());
+        own < SPREAD_MIN * whole
+            || (!quantizes_batches(bytes)
+                && product(&alone, &together) < CORRELATION_MIN * own * whole)
+    }
+
+    /// Golden rows, and then drawn ones.
+    fn trial_rows(&self, golden: &[f32], width: usize) -> Vec<f32> {
         let mut dice = crate::explain::SplitMix::new(1);
         let drawn = (0..ALONE * width).map(|_| (dice.next() >> 40) as f32 / (1 << 22) as f32 - 2.0);
         // Inputs of categories and flags take 0 and 1.
         let real = [Datatype::Fp32, Datatype::Fp64];
         let all_real = self.inputs.iter().all(|spec| real.contains(&spec.datatype));
         let drawn = drawn.map(|value| if all_real { value } else { f32::from(value > 0.0) });
-        let rows: Vec<f32> = golden.iter().take(ALONE * width).copied().chain(drawn).collect();
-        let count = rows.len() / width;
-        self.any_differs_alone(Batch::numbers(&rows[..count * width], count))
+        let mut rows: Vec<f32> = golden.iter().take(ALONE * width).copied().chain(drawn).collect();
+        rows.truncate(rows.len() / width * width);
+        rows
     }
 
-    /// The same, tried on the first of these rows.
+    /// [`Self::differs_alone`], tried on the first of these rows.
     pub(super) fn any_differs_alone(&self, batch: Batch<'_>) -> bool {
         let batch = batch.slice(0..2 * ALONE);
         let Ok(all) = self.score_batch(batch) else { return false };

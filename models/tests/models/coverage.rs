@@ -13,7 +13,9 @@ fn manifest(more: &str) -> Result<Manifest, Error> {
 #[test]
 fn too_little_is_unknown_unless_it_is_evidence() {
     for (rule, measured, score, band) in [
-        ("", "", 0.1, "low"),
+        ("", "", 0.1, "unknown"),
+        ("", "", 0.6, "unknown"),
+        ("", "a", 0.1, "low"),
         ("coverage.min = 0.5", "d", 0.1, "unknown"),
         ("coverage.min = 0.5", "ad", 0.1, "low"),
         ("coverage.all_of = ['a', 'b']", "acd", 0.1, "unknown"),

@@ -57,9 +57,19 @@ impl Site {
 
 /// The stored row of one field of an entity.
 pub fn entity_value<'a>(rows: &'a dyn RowSource, field: &str, key: &str) -> Option<Cells<'a>> {
+    find_stored(field, key, |table, key| rows.row(table, key))
+}
+
+/// Whether an entity's row was deleted.
+pub fn was_entity(rows: &dyn RowSource, table: &str, key: &str) -> bool {
+    find_stored(table, key, |table, key| rows.is_withdrawn(table, key).then_some(())).is_some()
+}
+
+/// Tries each key under which a field of an entity may be stored.
+fn find_stored<T>(field: &str, key: &str, get: impl Fn(usize, Key<'_>) -> Option<T>) -> Option<T> {
     static PLACE: LazyLock<Option<usize>> = LazyLock::new(|| civil::position(ENTITY_REGISTER));
     let find = |subject, about, item| {
-        rows.row((*PLACE)?, Key::of(item_key([subject, about, field, item]).as_slice()))
+        get((*PLACE)?, Key::of(item_key([subject, about, field, item]).as_slice()))
     };
     find(key, NOTHING, key).or_else(|| {
         let mut splits = key.match_indices('/').map(|(at, _)| (&key[..at], &key[at + 1..]));

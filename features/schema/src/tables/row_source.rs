@@ -36,6 +36,11 @@ pub trait RowSource {
         None
     }
 
+    /// Whether a feed has deleted the row with this key, as far as that is remembered.
+    fn is_withdrawn(&self, _table: usize, _key: Key<'_>) -> bool {
+        false
+    }
+
     /// The newest stored score of an entity, and its time.
     fn score(&self, _model: &str, _kind: crate::EntityKind, _key: &str) -> Option<(f64, i64)> {
         None

@@ -135,14 +135,13 @@ class Client:
         return Model(self._session, pushed.name, pushed.version, pushed)
 
     def model(self, name: str, version: Union[str, int, None] = None) -> Model:
-        """A version of a model: by default the active one, or else the newest."""
+        """A version of a model. Without one, its scores follow every activation, canary and rollback."""
         known = [each for each in self._session.cluster.models(name) if each.name == name]
         versions = [each for each in known if version is None or each.version == str(version)]
         if not versions:
             error = VersionNotFoundError if known else ModelNotFoundError
             raise error(f"there is no model {name} {version or ''}".strip() + ": models() lists them", True)
-        chosen = max(versions, key=lambda each: (each.state == "active", each.registered_us))
-        return Model(self._session, name, chosen.version)
+        return Model(self._session, name, None if version is None else str(version))
 
     def models(self) -> Frame:
         """All versions of all models."""

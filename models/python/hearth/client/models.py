@@ -1,4 +1,4 @@
-"""A version of a model: its rollout, its scores, and how it does."""
+"""A model or one of its versions: its rollout, its scores, and how it does."""
 
 from __future__ import annotations
 
@@ -49,11 +49,31 @@ class Outcomes:
     observed: np.ndarray
 
 
-class Model:
-    """`name` and `version`. `pushed` is what the push found, if this object comes from one."""
+@dataclass(frozen=True)
+class Inputs:
+    """How some versions read a frame. `names` are their features and request values; None without a view."""
 
-    def __init__(self, session: Session, name: str, version: str, pushed: Optional[Pushed] = None) -> None:
-        self._session, self.name, self.version, self.pushed = session, name, version, pushed
+    versions: list[str]
+    key: Key
+    names: Optional[set[str]]
+
+
+class Model:
+    """One version of the model `name`, or without a version whichever the cluster routes each call to.
+
+    `pushed` is what the push found, if this object comes from one."""
+
+    def __init__(self, session: Session, name: str, version: Optional[str], pushed: Optional[Pushed] = None) -> None:
+        self._session, self.name, self._version, self.pushed = session, name, version, pushed
+        self._inputs: Optional[Inputs] = None
+
+    @property
+    def version(self) -> str:
+        """The one that was named; else the one that is active now, or else the newest."""
+        if self._version is not None:
+            return self._version
+        versions = self._session.call("Models/List", name=self.name).models
+        return str(max(versions, key=lambda each: (each.state == "active", each.registered_us)).version)
 
     def __repr__(self) -> str:
         details = repr(self.pushed).splitlines()[1:] if self.pushed else []
@@ -99,6 +119,18 @@ class Model:
             self._change("retire", accept_uncovered=accept_uncovered)
         return self
 
+    def rollback(self, *, reason: str = "", accept_uncovered: bool = False) -> Model:
+        """Ends the model's canary, or else returns to the version that was active before. Each call goes one step back.
+
+        The result follows the routing. The call is not repeated when a node fails, so look at `version` then.
+        """
+        session, routed = self._session, Model(self._session, self.name, None)
+        step = {"name": self.name, "action": "rollback", "actor": session.user, "reason": reason,
+                "accept_uncovered": accept_uncovered}
+        self._record()  # Finds a node that answers.
+        session.changed_at = session.cluster.call_once("hearth.v1.Models/Change", [step]).log_index
+        return routed
+
     def comparison(self) -> dict[str, Any]:
         """How the version has differed from the active one in shadow."""
         self._wait_for_counts()
@@ -107,40 +139,25 @@ class Model:
 
     def score(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
         """Scores entities now, in their order. Columns of a frame that are features or request values are used."""
-        record = self._record()
-        given, key = self._entities(record, entities, key)
-        inputs = set(given) - {key}
-        if record.view:
-            inputs &= {*record.features, *self._view(record).request}
-        elif key is None:
-            inputs = set(given)
-        brought = {name: column for name, column in given.items() if name in inputs}
-        if key is None and not brought:
-            self._session.key_of(record.entity).require(given, key)
-        keys = [] if key is None else columns.keys(given[key], key)
-        if brought:
-            named = {"entity": pa.array(keys, pa.string())} if key is not None and record.view else {}
-            answers = scores.by_row(self._session, f"{self.name}@{self.version}", {**named, **brought})
-        else:
-            answers = scores.by_key(self._session, self._request(record), keys)
-        return self._session.frame({**({key: given[key]} if key else {}), **scores.score_columns(answers)}, entities)
+        keys, predictions = self._predict(entities, key, explain=False)
+        return self._session.frame({**keys, **scores.score_columns(predictions)}, entities)
+
+    def score_one(self, key: Union[str, int], /, **request: float) -> scores.Prediction:
+        """Scores one entity with these request values. It builds no frame, and raises what `score` calls an error."""
+        return scores.predict_one(self._session, self.name, self._version, str(key), request)
 
     def explain(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
-        """The value and the contribution of each feature of each entity."""
-        record = self._record()
-        given, key = self._entities(record, entities, key)
-        key = self._session.key_of(record.entity).require(given, key)
-        request = {"model": self.name, "version": self.version, "explain": True}
-        answers = scores.by_key(self._session, request, columns.keys(given[key], key))
-        for failed in [each for each in answers if each.error][:1]:
-            # Older nodes have no such field.
-            code = getattr(failed, "error_code", Refused.code)
-            raise Refused.from_headers(failed.error, code.endswith("not_found"), {CODE_HEADER: code})
-        parts = [(at, part) for at, answer in enumerate(answers) for part in answer.contributions]
-        return self._session.frame({
-            key: given[key].take(pa.array([at for at, _ in parts], pa.int64())),
-            **{name: [getattr(part, name) for _, part in parts]
-               for name in ("feature", "value", "contribution", "status")}})
+        """The value and the contribution of each feature, for the rows that `score` would make of the same frame.
+
+        A row that has no explanation gets one line with its `error`; it is raised only if no row has any.
+        """
+        keys, predictions = self._predict(entities, key, explain=True)
+        if predictions and all(each.error for each in predictions):
+            error, code = predictions[0].error, predictions[0].error_code
+            raise Refused.from_headers(error, code.endswith("not_found"), {CODE_HEADER: code})
+        places, parts = scores.explanation_columns(predictions)
+        named = {name: column.take(places) for name, column in keys.items()} or {"row": places}
+        return self._session.frame({**named, **parts})
 
     def watch(self, entities: Optional[Entities] = None, *, timeout: Optional[float] = None,
               bands: Sequence[str] = (), after: Optional[scores.Score] = None) -> Watch:
@@ -162,7 +179,7 @@ class Model:
 
     def outcomes(self, frame: Frame, *, observed: Union[str, float, None] = None, time: Optional[Time] = None,
                  key: Optional[str] = None) -> Frame:
-        """Records what became of each entity's last score by this version before `time`, or of its newest one.
+        """Records what became of each entity's last score before `time`, or of its newest one.
 
         `observed` is a column, or one value for all rows. By default it is the frame's only other column if that holds
         0 and 1, or 1 if there is none. The result says of each row whether it was `recorded`, or its `error`.
@@ -174,10 +191,11 @@ class Model:
             if not np.isnan(value) and wanted.setdefault((entity, time_us), value) != value:
                 raise HearthError(f"{entity} has two different outcomes for one time, the second at position {at}")
         answers: dict[tuple[str, int], str] = {}
+        named = f"{self.name} {self.version}"
         for part in batches(list(wanted), OUTCOMES_PER_CALL, "recording outcomes"):
-            outcomes = [{"model": self.name, "version": self.version, "entity": entity, "source": OUTCOME_SOURCE,
+            outcomes = [{"model": self.name, "version": self._version, "entity": entity, "source": OUTCOME_SOURCE,
                          "observed": wanted[entity, time_us], "scored_us": time_us, "observed_us": time_us,
-                         "outcome_id": sha256(f"{self.name} {self.version} {time_us} {entity}".encode()).hexdigest()}
+                         "outcome_id": sha256(f"{named} {time_us} {entity}".encode()).hexdigest()}
                         for entity, time_us in part]
             answers.update(zip(part, self._session.call("Scores/RecordOutcomes", outcomes=outcomes).errors))
         errors = ["nothing was observed" if np.isnan(value) else answers[entity, time_us] or None
@@ -261,7 +279,7 @@ class Model:
     def _view(self, record: Any) -> Any:
         """The version of its view that the model is bound to."""
         versions = self._session.call("Views/List", name=record.view).views
-        bound = [each.version for each in versions if f"{self.name} {self.version}" in each.models]
+        bound = [each.version for each in versions if f"{self.name} {record.version}" in each.models]
         return view_store.find(self._session.cluster, f"{record.view}@{bound[0]}" if bound else record.view)
 
     def _change(self, action: str, **more: Any) -> Any:
@@ -273,16 +291,38 @@ class Model:
             self.approve()._change(action, share=share, accept_uncovered=accept_uncovered)
         return self
 
-    def _request(self, record: Any) -> dict[str, Any]:
-        """A shadow sees only requests that name no version, so the active one is asked in that way if possible."""
-        has_canary = any(each.state == "canary" for each in self._session.cluster.models(self.name))
-        return {"model": self.name, "version": "" if record.state == "active" and not has_canary else self.version}
+    def _read_inputs(self) -> Inputs:
+        """Of the named version, or of those that answer now. What a version reads never changes."""
+        versions = [] if self._version else self._session.cluster.models(self.name)
+        records = [each for each in versions if each.state in ("active", "canary")] or [self._record()]
+        numbers = [each.version for each in records]
+        if self._inputs is not None and self._inputs.versions == numbers:
+            return self._inputs
+        if not records[0].view:
+            return Inputs(numbers, Key(("entity",)), None)
+        names = {name for each in records for name in (*each.features, *self._view(each).request)}
+        return Inputs(numbers, self._session.key_of(records[0].entity), names)
 
-    def _entities(self, record: Any, entities: Entities, key: Optional[str]) -> tuple[dict[str, Any], Optional[str]]:
-        """The columns, and which of them has the keys."""
-        wanted = self._session.key_of(record.entity) if record.view else Key(("entity",))
-        given = scores.read_entities(entities, wanted)
-        return given, wanted.find(given, key)
+    def _predict(self, entities: Entities, key: Optional[str], explain: bool) -> tuple[dict[str, Any], list[Any]]:
+        """The column of keys, if there is one, and a prediction for each row."""
+        inputs = self._inputs or self._read_inputs()
+        given = scores.read_entities(entities, inputs.key)
+        found = inputs.key.find(given, key)
+        # Columns that no version reads stay here, but a version that has come since may read them.
+        if self._inputs and self._version is None and inputs.names and set(given) - {found, *inputs.names}:
+            inputs = self._read_inputs()
+            found = inputs.key.find(given, key)
+        self._inputs = inputs
+        sent = {name: column.to_pylist() for name, column in given.items()
+                if name != found and (inputs.names is None or name in inputs.names)}
+        if found is None and not sent:
+            inputs.key.require(given, key)
+        if found is not None and (inputs.names is not None or not sent):
+            sent = {"entity": columns.keys(given[found], found), **sent}
+        model = f"{self.name}@{self._version}" if self._version else self.name
+        # An explanation is of a score that is asked for by itself, so it does not count twice.
+        predictions = scores.predict(self._session, model, sent, live=not explain, explain=explain)
+        return {} if found is None else {found: given[found]}, predictions
 
     def _outcomes(self, frame: Frame, observed: Union[str, float, None], time: Optional[Time], key: Optional[str],
                   needs_times: bool = False) -> Outcomes:
@@ -319,7 +359,8 @@ class Model:
             # The cluster answers only for approved versions, so the pushed file is run here.
             found[places] = self.pushed.run(Table.of(pa.table(known)))
         elif len(places):
-            predictions = scores.by_row(self._session, f"{self.name}@{self.version}", known)
+            rows = {name: column.to_pylist() for name, column in known.items()}
+            predictions = scores.predict(self._session, f"{self.name}@{record.version}", rows, live=False)
             found[places] = [np.nan if each.error else each.score for each in predictions]
         return found.reshape(asked_us.shape)
 

@@ -8,16 +8,17 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any, Optional, Union
 
-from ..cluster import LINEARIZABLE
 from ..errors import warn
 from ..subscription import Subscription
 from . import columns
 from .columns import Frame, pa
-from .session import WITHIN_S, Key, Session, batches
+from .session import Key, Session, batches
 
 # One key, several, or a frame that has them in a column.
 Entities = Union[str, int, Iterable[Any], Frame]
 ENTITIES_PER_CALL = 1_000
+# An explanation may run the model a thousand times, and has a message for each feature.
+EXPLAINED_PER_CALL = 100
 # Nodes replicate their counts every second, and no call waits for that.
 COUNTED_WITHIN_S = 2.5
 
@@ -36,6 +37,17 @@ class Score:
     reasons: dict[str, float]
     log_index: int
     seq: int
+
+
+@dataclass(frozen=True)
+class Prediction:
+    """The answer to one call. `missing` are the features for which a default stood in."""
+
+    score: float
+    band: str
+    coverage: Optional[float]
+    version: str
+    missing: list[str]
 
 
 class Watch(Iterator[Score]):
@@ -81,46 +93,55 @@ def read_entities(entities: Entities, key: Key) -> dict[str, Any]:
     return {key.names[0]: columns.array(listed, key.names[0])}
 
 
-def by_key(session: Session, request: Mapping[str, Any], keys: Sequence[str]) -> list[Any]:
-    """The responses of `Scores.ScoreMany`, which count for drift and are compared with a shadow."""
-    cluster, answers = session.cluster, []
-    for part in batches(keys, ENTITIES_PER_CALL, f"scoring with {request['model']}"):
-        def attempt(part: Sequence[str] = part) -> list[Any]:
-            asked = [{**request, "entities": part}]
-            return list(cluster.answers("hearth.v1.Scores/ScoreMany", asked, WITHIN_S, [LINEARIZABLE]))
-
-        answers += cluster.retry(attempt)
-    session.counted_at = time.monotonic() + COUNTED_WITHIN_S
-    return answers
-
-
-def by_row(session: Session, model: str, given: Mapping[str, Any]) -> list[Any]:
-    """The predictions of `Scores.Predict`, for rows that bring features or request values."""
-    rows = list(zip(*(column.to_pylist() for column in given.values())))
+def predict(session: Session, model: str, given: Mapping[str, Sequence[Any]], *, live: bool,
+            explain: bool = False) -> list[Any]:
+    """The predictions for rows of keys, request values and features. `model` is NAME or NAME@VERSION."""
+    rows = list(zip(*given.values()))
     predictions = []
-    for part in batches(rows, ENTITIES_PER_CALL, f"scoring with {model}"):
+    for part in batches(rows, EXPLAINED_PER_CALL if explain else ENTITIES_PER_CALL, f"scoring with {model}"):
         cells = [{"cells": [_cell(value) for value in row]} for row in part]
-        predictions += session.call("Scores/Predict", model=model, columns=list(given), rows=cells).predictions
+        predictions += session.call("Scores/Predict", model=model, columns=list(given), rows=cells, live=live,
+                                    explain=explain).predictions
+    if live:
+        session.counted_at = time.monotonic() + COUNTED_WITHIN_S
     return predictions
 
 
-def score_columns(answers: Sequence[Any]) -> dict[str, Any]:
-    """Of the answers of either call."""
-    failed = [each.error for each in answers if each.error]
+def predict_one(session: Session, model: str, version: Optional[str], key: str,
+                request: Mapping[str, float]) -> Prediction:
+    answer = session.call("Scores/Score", model=model, version=version, entity=key, request=request)
+    session.counted_at = time.monotonic() + COUNTED_WITHIN_S
+    return Prediction(answer.score, answer.band, optional(answer, "coverage"), answer.version,
+                      list(answer.missing_features))
+
+
+def warn_of_errors(predictions: Sequence[Any], lacking: str) -> None:
+    failed = [each.error for each in predictions if each.error]
     if failed:
-        warn(f"{len(failed):,} of {len(answers):,} rows have no score; see the column error, as in: {failed[0]}")
+        warn(f"{len(failed):,} of {len(predictions):,} rows have no {lacking}; see the column error, "
+             f"as in: {failed[0]}")
 
-    def defaulted(answer: Any) -> str:
-        return str(answer.defaulted if hasattr(answer, "defaulted") else " ".join(answer.missing_features))
 
+def score_columns(predictions: Sequence[Any]) -> dict[str, Any]:
+    warn_of_errors(predictions, "score")
     return {
-        "score": pa.array([None if each.error else each.score for each in answers], pa.float64()),
-        "band": pa.array([each.band or None for each in answers], pa.string()),
-        "coverage": pa.array([optional(each, "coverage") for each in answers], pa.float64()),
-        "version": pa.array([each.version or None for each in answers], pa.string()),
-        "defaulted": pa.array(map(defaulted, answers), pa.string()),
-        "error": pa.array([each.error or None for each in answers], pa.string()),
+        "score": pa.array([optional(each, "score") for each in predictions], pa.float64()),
+        "band": pa.array([each.band or None for each in predictions], pa.string()),
+        "coverage": pa.array([optional(each, "coverage") for each in predictions], pa.float64()),
+        "version": pa.array([each.version or None for each in predictions], pa.string()),
+        "defaulted": pa.array([each.defaulted for each in predictions], pa.string()),
+        "error": pa.array([each.error or None for each in predictions], pa.string()),
     }
+
+
+def explanation_columns(predictions: Sequence[Any]) -> tuple[Any, dict[str, Any]]:
+    """A row for each feature of each prediction, or one for its error; and the position of each row's prediction."""
+    warn_of_errors(predictions, "explanation")
+    parts = [(at, part) for at, each in enumerate(predictions) for part in each.contributions or [None]]
+    types = {"feature": pa.string(), "value": pa.float64(), "contribution": pa.float64(), "status": pa.string()}
+    return pa.array([at for at, _ in parts], pa.int64()), {
+        **{name: pa.array([getattr(part, name, None) for _, part in parts], kind) for name, kind in types.items()},
+        "error": pa.array([predictions[at].error or None for at, _ in parts], pa.string())}
 
 
 def _cell(value: Any) -> str:

@@ -3,21 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any, Optional
 
 import numpy as np
 
-from .. import toml_text, view_store
+from .. import view_store
+from ..cluster import LINEARIZABLE
 from ..errors import HearthError
-from . import columns
+from . import columns, scores
 from .columns import Frame, Time, pa, pc
-from .session import Session, note
+from .scores import Entities
+from .session import Key, Session, batches, note
 
 # The key of pandas' `attrs` under which a training set names its view.
 VIEW_ATTRIBUTE = "hearth.view"
 # A status travels as the code of its first letter.
 OUTCOMES = {"measured": ord("p"), "defaulted": ord("d"), "expired": ord("s"), "unknown": ord("n")}
 OPTIONS = "provenance := true, expired := 'default'"
+ONLINE = "feast.serving.ServingService/GetOnlineFeatures"
+# Of Feast's FieldStatus.
+NOT_FOUND, EXPIRED = 3, 4
 FLOAT_MAX = float(np.finfo(np.float32).max)
 
 
@@ -29,6 +35,7 @@ class View:
         self.name: str = message.name
         self.version: int = message.version
         self.features: list[str] = [each.name for each in message.features]
+        self._key: Optional[Key] = None
 
     def __str__(self) -> str:
         return f"{self.name}@{self.version}"
@@ -60,6 +67,27 @@ class View:
         if hasattr(frame, "attrs"):
             frame.attrs[VIEW_ATTRIBUTE] = str(self)
         return frame
+
+    def online(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
+        """The features of entities now, from the online store: what `at` gives for the present, without SQL."""
+        session, wanted = self._session, self._key or self._session.key_of(self._message.entity)
+        self._key, given = wanted, scores.read_entities(entities, wanted)
+        key = wanted.require(given, key)
+        keys, requested = columns.keys(given[key], key), self._requested(given)
+        for name, column in requested.items():
+            columns.require_values(column, name)
+        numbers = {name: column.to_pylist() for name, column in requested.items()}
+        values: dict[str, list[Any]] = {name: [] for name in self.features}
+        for part in batches(range(len(keys)), scores.ENTITIES_PER_CALL, f"reading {self}"):
+            context = {name: {"val": [{"double_val": float(own[at])} for at in part]} for name, own in numbers.items()}
+            answer = session.cluster.call(ONLINE, [{
+                "features": {"val": [f"{self}:{name}" for name in self.features]},
+                "entities": {self._message.entity: {"val": [{"string_val": keys[at]} for at in part]}},
+                "request_context": {**context, "hearth_defaults": {"val": [{"bool_val": True}]}},
+            }], headers=[LINEARIZABLE])
+            for feature, found in zip(self._message.features, answer.results[1:]):
+                values[feature.name] += map(partial(_online_value, feature), found.values, found.statuses)
+        return session.frame({key: given[key], **{name: pa.array(own) for name, own in values.items()}}, entities)
 
     def coverage(self, rows: Frame, *, time: Optional[Time] = None, key: Optional[str] = None,
                  as_known: bool = False) -> Frame:
@@ -109,12 +137,24 @@ class View:
                    as_known: bool) -> tuple[dict[str, Any], dict[str, Any]]:
         session, given = self._session, columns.read(rows)
         key = session.key_of(self._message.entity).require(given, key)
-        declared = [each["name"] for each in toml_text.loads(self._message.text).get("request", [])]
-        requested = {name: given[name] for name in declared if name in given}
+        requested, times_us = self._requested(given), session.times(given, session.time_column(given, time))
+        return self.read(columns.keys(given[key], key), times_us, as_known, requested)
+
+    def _requested(self, given: Mapping[str, Any]) -> dict[str, Any]:
+        requested = {name: given[name] for name in self._message.request if name in given}
         for name in (name for name, column in requested.items() if not columns.is_number(column)):
             raise HearthError(f"column {name} is a request value, and needs numbers")
-        times_us = session.times(given, session.time_column(given, time))
-        return self.read(columns.keys(given[key], key), times_us, as_known, requested)
+        return requested
+
+
+def _online_value(feature: Any, value: Any, status: int) -> Any:
+    """An expired value gives way to the default. None for an unknown entity, and for a missing sequence."""
+    field = value.WhichOneof("val")
+    if status == NOT_FOUND or field is None:
+        return None
+    if status == EXPIRED:
+        return {"float_val": feature.default, "string_val": ""}.get(field)
+    return list(value.float_list_val.val) if field == "float_list_val" else getattr(value, field)
 
 
 def _coverage(values: Mapping[str, Any], statuses: Mapping[str, Any]) -> list[dict[str, Any]]:

@@ -23,8 +23,9 @@ pub(super) struct Version {
 }
 
 impl Version {
+    /// `None` for a version that answers only calls.
     pub(super) fn of(model: &Arc<Loaded>) -> Option<Self> {
-        let view = Arc::clone(model.view()?);
+        let view = Arc::clone(model.view().filter(|_| model.lacking_request(&[]).is_none())?);
         let time_inputs = TimeInputs::of(&view, model.manifest());
         let is_aggregate =
             |it: &FeatureDef| matches!(it.source, Source::Window { .. } | Source::Rows { .. });

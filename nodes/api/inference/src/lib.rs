@@ -20,6 +20,7 @@ mod predict;
 mod protocol;
 mod readiness;
 mod score_events;
+mod scoring;
 pub mod served;
 pub mod subscription;
 mod views;

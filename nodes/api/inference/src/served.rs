@@ -5,7 +5,7 @@ use crate::Inference;
 use parking_lot::Mutex;
 use scores::ServedScore;
 use serving::Loaded;
-use state::{Command, Level};
+use state::Command;
 use std::collections::{HashMap, VecDeque};
 use std::hash::BuildHasher as _;
 use std::sync::Arc;
@@ -33,6 +33,13 @@ struct Queue {
     dropped: u64,
 }
 
+/// Whether an outcome belongs to what a caller got, even if the stream has scored since. That is so for a version with
+/// request values, for which the stream has only defaults, unless the bureau's reports and tasks read its stream.
+pub(crate) fn prefers_served(state: &state::State, loaded: &Loaded) -> bool {
+    loaded.view().is_some_and(|view| !view.request().is_empty())
+        && state.scoring().purposes_of(loaded.name()).next().is_none()
+}
+
 impl Inference {
     /// Notes scores by entity. Do not hold the state's lock.
     pub(crate) fn note_served<'a>(
@@ -42,9 +49,7 @@ impl Inference {
     ) {
         let (model, version) = (loaded.name(), loaded.version());
         let state = self.replica.machine().read();
-        if state.level() < Level::STREAM_SCORING {
-            return;
-        }
+        let is_own = prefers_served(&state, loaded);
         let mut queue = self.served.queue.lock();
         for (entity, score) in scores.into_iter().filter(|(_, score)| score.is_finite()) {
             let stored = state.scoring().scores.latest(entity, model);
@@ -53,7 +58,7 @@ impl Inference {
             let hasher = queue.last.hasher();
             let (key, value) =
                 (hasher.hash_one((model, entity)), hasher.hash_one((served, stored)));
-            if queue.last.get(&key).map_or(served == stored, |last| *last == value) {
+            if queue.last.get(&key).map_or(served == stored && !is_own, |last| *last == value) {
                 continue;
             }
             if queue.waiting.len() >= WAITING_MAX {

@@ -13,7 +13,7 @@ use schema::EntityKind;
 use schema::sql::literal;
 use schema::table::Cell;
 use state::Command;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
 const OUTCOMES_MAX: usize = 500;
@@ -108,17 +108,25 @@ async fn newest_scores(
     let current = replica::reading::reach_level(&inference.replica, ReadLevel::Linearizable).await;
     current.map_err(|error| from_raft(&error))?;
     handlers::stored_rows::level(inference).await?;
+    let by_request: BTreeSet<String> = {
+        let state = inference.replica.machine().read();
+        let versions = inference.serving.models.all_loaded().into_iter();
+        let preferring = versions.filter(|it| served::prefers_served(&state, it));
+        preferring.map(|it| it.name().to_owned()).collect()
+    };
     let values = asked.iter().map(|at| {
         let Request { entity, model, version, scored_us, .. } = &requests[*at];
         let until_us = if *scored_us == 0 { i64::MAX } else { *scored_us };
-        format!("({at}, {}, {}, {}, {until_us})", literal(entity), literal(model), literal(version))
+        let [entity, name, version] = [entity, model, version].map(|it| literal(it));
+        format!("({at}, {entity}, {name}, {version}, {until_us}, {})", by_request.contains(model))
     });
     // The result has the first columns of `decision_outcome`, with the request's position as `seq`.
     let sql = format!(
         "SELECT decision_id, n::BIGINT AS seq, entity, model, version, score, ts AS scored_ts \
-         FROM ({SCORES}) AS said JOIN (VALUES {}) AS asked(n, entity, model, wanted, until_us) \
+         FROM ({SCORES}) AS said JOIN (VALUES {}) AS asked(n, entity, model, wanted, until_us, by_request) \
          USING (entity, model) WHERE wanted IN ('', version) AND epoch_us(ts) <= until_us \
-         QUALIFY row_number() OVER (PARTITION BY n ORDER BY ts DESC, said.seq DESC) = 1",
+         QUALIFY row_number() OVER (PARTITION BY n \
+         ORDER BY (by_request AND said.seq < -1), ts DESC, said.seq DESC) = 1",
         values.collect::<Vec<_>>().join(", ")
     );
     let rows = handlers::stored_rows::query(

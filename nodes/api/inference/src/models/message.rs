@@ -63,12 +63,6 @@ pub(super) fn describe(
         signature_text: signature_text.unwrap_or_default(),
         compared: signature.and_then(|it| it.compared.clone()).unwrap_or_default(),
         not_compared: signature.and_then(|it| it.not_compared.clone()).unwrap_or_default(),
-        feeds: state
-            .scoring()
-            .purposes_of(name)
-            .filter(|_| known.status == models::Status::Active)
-            .map(|it| it.as_str().to_owned())
-            .collect(),
         view_text: view_text.unwrap_or_default(),
         measured: (known.verdicts.values().filter_map(|it| it.footprint))
             .max_by_key(|it| it.peak_bytes(1))
@@ -78,9 +72,9 @@ pub(super) fn describe(
         backfill: crate::views::backfill::of_model(&state, name, version),
         ..ModelVersion::default()
     };
-    message.notes.extend(
-        message.feeds.iter().filter_map(|it| lacking_band(it, loaded.as_ref()?.manifest())),
-    );
+    if known.status == models::Status::Active {
+        describe_active(&mut message, &state, loaded.as_ref().map(|it| it.manifest()));
+    }
     if !message.ready && known.status.is_live() {
         let failure = models.failure(name, version);
         message.reason = failure.unwrap_or_else(|| "on its way to this node".to_owned());
@@ -90,6 +84,14 @@ pub(super) fn describe(
         message.history = history(&state, name);
     }
     Some(message)
+}
+
+/// What only the active version has: the purposes that it feeds, and the version before it.
+fn describe_active(message: &mut ModelVersion, state: &State, manifest: Option<&Manifest>) {
+    let scoring = state.scoring();
+    message.feeds = scoring.purposes_of(&message.name).map(|it| it.as_str().to_owned()).collect();
+    message.notes.extend(message.feeds.iter().filter_map(|it| lacking_band(it, manifest?)));
+    message.previous = scoring.registry.previous(&message.name).cloned().unwrap_or_default();
 }
 
 fn lacking_band(purpose: &str, manifest: &Manifest) -> Option<String> {

@@ -3,6 +3,7 @@
 mod backtest;
 pub(crate) mod message;
 mod outcomes;
+mod rollback;
 pub mod safety;
 pub(crate) mod service;
 mod upload;

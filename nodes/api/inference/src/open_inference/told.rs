@@ -18,7 +18,10 @@ use tonic::Status;
 const FILE: &str = "file:";
 
 pub(super) fn config(config: &ModelConfig) -> Value {
-    let input = |input: &ModelInput| json!({ "name": input.name, "data_type": input.data_type().as_str_name(), "dims": input.dims });
+    let input = |input: &ModelInput| {
+        let data_type = input.data_type().as_str_name();
+        json!({ "name": input.name, "data_type": data_type, "dims": input.dims, "optional": input.optional })
+    };
     let output = |output: &ModelOutput| json!({ "name": output.name, "data_type": output.data_type().as_str_name(), "dims": output.dims });
     let group = |group: &ModelInstanceGroup| json!({ "name": group.name, "count": group.count, "kind": group.kind().as_str_name() });
     let policy = config.version_policy.as_ref().and_then(|policy| policy.policy_choice.as_ref());

@@ -1,12 +1,10 @@
 //! Rows for a model without a view: the table holds all of its input.
 
+use super::Row;
 use super::cells::{flattened, number, position};
-use super::{Row, fill_scores};
-use models::{Data, Datatype, Tensor, TensorSpec};
+use crate::scoring::{FEATURES, SCORE, is_own_input};
+use models::{Batch, Data, Datatype, Tensor, TensorSpec};
 use serving::{Loaded, ServingError};
-use warehouse::Prediction;
-
-const SCORE: &str = "score";
 
 pub(super) enum Mapping {
     /// The named columns that fill each input of the model's file.
@@ -120,23 +118,12 @@ impl Mapping {
         }
     }
 
-    pub(super) fn score(
+    /// The rows as the tensors that `ModelInfer` would get.
+    pub(super) fn tensors(
         &self,
         loaded: &Loaded,
         rows: &[Row],
-    ) -> Result<Vec<Prediction>, ServingError> {
-        let blank = Prediction { version: loaded.version().to_owned(), ..Prediction::default() };
-        let mut predictions = vec![blank; rows.len()];
-        let mut all: Vec<_> = predictions.iter_mut().collect();
-        fill_scores(&mut all, 0..rows.len(), &|part| self.run(loaded, &rows[part]))?;
-        for prediction in &mut predictions {
-            let Some(score) = prediction.score else { continue };
-            prediction.band = loaded.grade(score, &[], &[]).band.into();
-        }
-        Ok(predictions)
-    }
-
-    fn run(&self, loaded: &Loaded, rows: &[Row]) -> Result<Vec<f32>, ServingError> {
+    ) -> Result<Vec<Tensor>, ServingError> {
         match self {
             Self::Features(columns) => {
                 let cells = rows
@@ -145,29 +132,15 @@ impl Mapping {
                 let values: Result<Vec<f32>, _> =
                     cells.map(|value| value.map(|it| it as f32)).collect();
                 let values = values.map_err(ServingError::Invalid)?;
+                if is_own_input(loaded, FEATURES) {
+                    return Ok(loaded.inputs_of(Batch::numbers(&values, rows.len()))?);
+                }
                 let shape = [rows.len() as i64, columns.len() as i64];
-                loaded.check_gaps(&[Tensor::new(
-                    "features",
-                    shape,
-                    Data::Fp32(values.clone()),
-                )?])?;
-                loaded
-                    .score_rows(&features::FeatureRows { values, ..Default::default() }, rows.len())
+                Ok(vec![Tensor::new(FEATURES, shape, Data::Fp32(values))?])
             }
             Self::Inputs(columns) => {
                 let inputs = columns.iter().map(|(spec, own)| tensor(spec, rows, own));
-                let inputs =
-                    inputs.collect::<Result<Vec<_>, _>>().map_err(ServingError::Invalid)?;
-                loaded.check_gaps(&inputs)?;
-                match loaded.infer(&inputs, &[SCORE.to_owned()])?.pop().map(|output| output.data) {
-                    Some(Data::Fp32(all)) if all.len() == rows.len() => Ok(all),
-                    Some(Data::Fp64(all)) if all.len() == rows.len() => {
-                        Ok(all.into_iter().map(|score| score as f32).collect())
-                    }
-                    _ => Err(ServingError::Failed(
-                        "output `score` is not one number a row".to_owned(),
-                    )),
-                }
+                inputs.collect::<Result<_, _>>().map_err(ServingError::Invalid)
             }
         }
     }

@@ -8,34 +8,45 @@ mod sql;
 
 use crate::Inference;
 use crate::errors::from_serving;
+use crate::protocol::message::contributions;
+use crate::scoring::{self, Call, Errors, Part, Route, SCORE, Table, Traffic};
 use authorization::asked_about;
 use authorization::enforcement::{mark_reported, require_column};
 use by_view::Mapping;
+use handlers::error_codes::CodedError;
 use models::Priority;
-use proto::hearth::{PredictRequest, PredictResponse};
-use serving::{Loaded, Routed, ServingError};
+use proto::hearth::{PredictRequest, PredictResponse, Prediction};
+use serving::{Given, Loaded, Routed, ServingError, UNMEASURED};
 use std::ops::Range;
 use std::sync::Arc;
 use tonic::Status;
-use warehouse::Prediction;
 
 pub use sql::predictor;
 
 /// Rows that are scored in one turn of the queue for long runs.
 const ROWS_PER_TURN: usize = 256;
+/// The same where each row is explained, which may run the model a thousand times.
+const EXPLAINED_PER_TURN: usize = 16;
+/// A call of up to so many rows is that of a service, and waits like `ScoreMany` instead of like a batch.
+const FEW_ROWS: usize = 8;
 
 type Row = Vec<String>;
 
-/// A model, and the columns of the table that it is to score.
+/// A model, and how it reads the table that it is to score.
 struct Job {
     inference: Arc<Inference>,
     routed: Routed,
-    columns: Vec<String>,
     input: Input,
+    traffic: Traffic,
+    explain: bool,
 }
 
 enum Input {
-    View(Mapping),
+    /// `canary` is for a canary that reads another view.
+    View {
+        stable: Mapping,
+        canary: Option<Mapping>,
+    },
     Bare(bare::Mapping),
 }
 
@@ -48,17 +59,38 @@ fn route(inference: &Inference, model: &str) -> Result<Routed, Status> {
 }
 
 impl Job {
-    fn new(inference: &Arc<Inference>, routed: Routed, columns: &[String]) -> Result<Self, Status> {
+    /// Unless `live` says so, a table with keys is live traffic, and one of values alone is not.
+    fn new(
+        inference: &Arc<Inference>,
+        routed: Routed,
+        columns: &[String],
+        live: Option<bool>,
+    ) -> Result<Self, Status> {
         let input = match routed.stable().view() {
-            Some(view) => Mapping::new(inference, view, columns, None).map(Input::View),
+            Some(view) => Mapping::new(inference, view, columns, None).and_then(|stable| {
+                let mut views = routed.answering().filter_map(|version| version.view());
+                let other = views.find(|other| !Arc::ptr_eq(other, view));
+                let canary = other.map(|other| Mapping::new(inference, other, columns, stable.key));
+                Ok(Input::View { canary: canary.transpose()?, stable })
+            }),
             None => bare::Mapping::new(routed.stable(), columns).map(Input::Bare),
         };
         let input = input.map_err(Status::invalid_argument)?;
-        Ok(Self { inference: Arc::clone(inference), routed, columns: columns.to_vec(), input })
+        let has_keys = matches!(&input, Input::View { stable, .. } if stable.key.is_some());
+        let traffic = Traffic::live_if(live.unwrap_or(has_keys));
+        Ok(Self { inference: Arc::clone(inference), routed, input, traffic, explain: false })
+    }
+
+    fn mappings(&self) -> impl Iterator<Item = &Mapping> {
+        let both = match &self.input {
+            Input::View { stable, canary } => [Some(stable), canary.as_ref()],
+            Input::Bare(_) => [None, None],
+        };
+        both.into_iter().flatten()
     }
 
     fn key(&self) -> Option<(schema::EntityKind, usize)> {
-        let Input::View(mapping) = &self.input else { return None };
+        let mapping = self.mappings().next()?;
         Some((mapping.view.entity(), mapping.key?))
     }
 
@@ -79,7 +111,7 @@ impl Job {
                 }
                 None => asked_about::each(&self.inference, call, &keys).await?,
             };
-            if matches!(&self.input, Input::View(mapping) if mapping.key_is_optional) {
+            if self.mappings().take(1).any(|mapping| mapping.key_is_optional) {
                 for (row, refusal) in rows.iter_mut().zip(&mut refusals) {
                     if refusal.take().is_some() {
                         row[at].clear();
@@ -91,94 +123,128 @@ impl Job {
         }
         let allowed = rows.into_iter().zip(&refusals).filter(|(_, refusal)| refusal.is_none());
         let allowed: Arc<[Row]> = allowed.map(|(row, _)| row).collect();
-        let (job, mut scored) = (Arc::new(self), Vec::with_capacity(allowed.len()));
-        for from in (0..allowed.len()).step_by(ROWS_PER_TURN) {
-            let (own, rows) = (Arc::clone(&job), Arc::clone(&allowed));
-            let work = move || own.score(&rows[from..rows.len().min(from + ROWS_PER_TURN)]);
-            let turn = job.inference.serving.lane.run(Priority::Batch, None, work).await;
-            let turn = turn.map_err(ServingError::from).and_then(|scores| scores);
-            scored.extend(turn.map_err(|error| from_serving(&error))?);
-        }
+        let scored = self.score_in_turns(allowed).await.map_err(|error| from_serving(&error))?;
         let mut scored = scored.into_iter();
         let merged = refusals.into_iter().map(|refusal| match refusal {
-            Some(status) => {
-                Prediction { error: status.message().to_owned(), ..Prediction::default() }
-            }
+            Some(status) => failed(&status),
             None => scored.next().unwrap_or_default(),
         });
         Ok(merged.collect())
     }
 
-    fn score(&self, rows: &[Row]) -> Result<Vec<Prediction>, ServingError> {
-        let stable = self.routed.stable();
-        let mapping = match &self.input {
-            Input::Bare(mapping) => return mapping.score(stable, rows),
-            Input::View(mapping) => mapping,
-        };
-        let Some(key) = mapping.key.filter(|_| self.routed.is_split()) else {
-            return mapping.score(&self.inference, stable, rows);
-        };
-        // A canary answers for some of the entities, and may read another view.
-        let mut parts: Vec<(&Arc<Loaded>, Vec<usize>)> = Vec::new();
-        for (at, row) in rows.iter().enumerate() {
-            let loaded = self.routed.of(row[key].trim().as_bytes())?;
-            match parts.iter_mut().find(|(other, _)| Arc::ptr_eq(other, loaded)) {
-                Some((_, places)) => places.push(at),
-                None => parts.push((loaded, vec![at])),
-            }
+    async fn score_in_turns(self, rows: Arc<[Row]>) -> Result<Vec<Prediction>, ServingError> {
+        let (serving, stable) = (Arc::clone(&self.inference.serving), self.routed.stable());
+        if (1..=FEW_ROWS).contains(&rows.len())
+            && scoring::is_short(stable, rows.len(), self.explain)
+        {
+            let priority = Priority::Normal.max(stable.manifest().priority);
+            let _permit = serving.admission.enter(priority, None).await?;
+            return self.score(&rows);
         }
-        let mut scored = vec![Prediction::default(); rows.len()];
-        for (loaded, places) in parts {
-            let own = loaded.view().filter(|view| !Arc::ptr_eq(view, &mapping.view));
-            let own = own.map(|view| Mapping::new(&self.inference, view, &self.columns, Some(key)));
-            let own = own.transpose().map_err(ServingError::Invalid)?;
-            let part: Vec<Row> = places.iter().map(|at| rows[*at].clone()).collect();
-            let part = own.as_ref().unwrap_or(mapping).score(&self.inference, loaded, &part)?;
-            for (at, prediction) in places.into_iter().zip(part) {
-                scored[at] = prediction;
-            }
+        let turn = if self.explain { EXPLAINED_PER_TURN } else { ROWS_PER_TURN };
+        let (job, mut scored) = (Arc::new(self), Vec::with_capacity(rows.len()));
+        for from in (0..rows.len()).step_by(turn) {
+            let (job, rows) = (Arc::clone(&job), Arc::clone(&rows));
+            let work = move || job.score(&rows[from..rows.len().min(from + turn)]);
+            scored.extend(serving.lane.run(Priority::Batch, None, work).await??);
         }
         Ok(scored)
     }
-}
 
-/// Sets the scores of these rows. Where the model rejects its input, the range is halved until the rows at fault
-/// are found.
-fn fill_scores(
-    predictions: &mut [&mut Prediction],
-    rows: Range<usize>,
-    run: &dyn Fn(Range<usize>) -> Result<Vec<f32>, ServingError>,
-) -> Result<(), ServingError> {
-    if rows.is_empty() {
-        return Ok(());
+    fn score(&self, rows: &[Row]) -> Result<Vec<Prediction>, ServingError> {
+        let (stable, canary) = match &self.input {
+            Input::Bare(mapping) => return self.score_bare(mapping, rows),
+            Input::View { stable, canary } => (stable, canary),
+        };
+        let given = |routed: &Routed, loaded: &Loaded, places: &[usize]| {
+            let is_canary = loaded.version() != routed.stable().version();
+            let mapping = canary.as_ref().filter(|_| is_canary).unwrap_or(stable);
+            let given = places.iter().map(|at| mapping.given(&rows[*at]));
+            given.collect::<Vec<Result<Given, _>>>()
+        };
+        let keys: Option<Vec<&str>> =
+            stable.key.map(|at| rows.iter().map(|row| row[at].trim()).collect());
+        let table = Table { count: rows.len(), keys: keys.as_deref(), given: &given };
+        self.serve(scoring::Input::Table(table))
     }
-    match run(rows.clone()) {
-        Ok(scores) => {
-            for (prediction, score) in predictions[rows].iter_mut().zip(scores) {
-                if score.is_finite() {
-                    prediction.score = Some(score.into());
-                } else {
-                    prediction.error = format!("the model gave {score}");
-                }
+
+    fn score_bare(
+        &self,
+        mapping: &bare::Mapping,
+        rows: &[Row],
+    ) -> Result<Vec<Prediction>, ServingError> {
+        let (stable, wanted) = (self.routed.stable(), [SCORE.to_owned()]);
+        let run = |part: Range<usize>| {
+            let inputs = mapping.tensors(stable, &rows[part])?;
+            self.serve(scoring::Input::Tensors { inputs: &inputs, wanted: &wanted })
+        };
+        // Tensors go to one version, and beside a canary each row has its own.
+        let step = if self.routed.is_split() { 1 } else { ROWS_PER_TURN };
+        let mut predictions = Vec::with_capacity(rows.len());
+        for from in (0..rows.len()).step_by(step) {
+            for result in scoring::isolate(from..rows.len().min(from + step), &run)? {
+                predictions.push(result.unwrap_or_else(|error| failed(&from_serving(&error))));
             }
         }
-        Err(ServingError::Invalid(why)) if rows.len() == 1 => {
-            predictions[rows.start].error = why.trim_start_matches("row 0, ").into();
-        }
-        Err(ServingError::Invalid(_)) => {
-            let middle = rows.start.midpoint(rows.end);
-            fill_scores(predictions, rows.start..middle, run)?;
-            fill_scores(predictions, middle..rows.end, run)?;
-        }
-        Err(error) => return Err(error),
+        Ok(predictions)
     }
-    Ok(())
+
+    fn serve(&self, input: scoring::Input<'_>) -> Result<Vec<Prediction>, ServingError> {
+        let (route, traffic) = (Route::Chosen(&self.routed), self.traffic);
+        let call = Call { route, input, traffic, errors: Errors::PerRow, moments: None };
+        Ok(scoring::in_call_order(&scoring::serve(&self.inference, call)?, |part, at| {
+            prediction(part, at, self.explain).unwrap_or_else(|error| {
+                let is_read =
+                    !matches!(error, ServingError::UnknownEntity { .. } | ServingError::Invalid(_));
+                let version = if is_read { part.loaded.version() } else { "" };
+                Prediction { version: version.to_owned(), ..failed(&from_serving(&error)) }
+            })
+        }))
+    }
+}
+
+fn failed(status: &Status) -> Prediction {
+    let error_code = CodedError::of(status).error_code.into();
+    Prediction { error: status.message().to_owned(), error_code, ..Prediction::default() }
+}
+
+fn prediction(part: &Part, at: usize, explain: bool) -> Result<Prediction, ServingError> {
+    let (Part { loaded, rows, .. }, score) = (part, part.score(at)?);
+    if !score.is_finite() {
+        return Err(ServingError::Failed(format!("the model gave {score}")));
+    }
+    let statuses = rows.row(at, &rows.features.statuses);
+    let grade = loaded.grade(score, rows.row(at, &rows.features.values), statuses);
+    let names = |features: &mut dyn Iterator<Item = usize>| {
+        let definitions = loaded.view().map_or(&[][..], |view| view.definitions());
+        features.map(|at| definitions[at].name.as_str()).collect::<Vec<_>>().join(" ")
+    };
+    let is_default = |at: &usize| loaded.rules().told(*at, statuses[*at].as_str()) == UNMEASURED;
+    let mut prediction = Prediction {
+        score: Some(score),
+        band: grade.band.to_owned(),
+        version: loaded.version().to_owned(),
+        overridden: names(&mut part.overridden(at)),
+        defaulted: names(&mut (0..statuses.len()).filter(is_default)),
+        departed: rows.departed.get(at).copied().flatten(),
+        coverage: grade.coverage.filter(|_| loaded.view().is_some()),
+        ..Prediction::default()
+    };
+    if explain {
+        let scored = part.scored(at, "", true)?;
+        if let Some(why) = scored.unexplained {
+            return Err(ServingError::Invalid(why));
+        }
+        prediction.contributions = contributions(&scored, loaded);
+        (prediction.base, prediction.link) = (scored.base, scored.link.to_owned());
+    }
+    Ok(prediction)
 }
 
 /// `Scores.Predict`.
 pub(crate) async fn call(
     inference: &Arc<Inference>,
-    PredictRequest { model, columns, rows }: PredictRequest,
+    PredictRequest { model, columns, rows, explain, live }: PredictRequest,
 ) -> Result<PredictResponse, Status> {
     let limit = inference.limits.rows_per_request;
     if rows.len() > limit || rows.iter().any(|row| row.cells.len() != columns.len()) {
@@ -186,35 +252,26 @@ pub(crate) async fn call(
             "a request may have {limit} rows, each with one cell for each of its columns"
         )));
     }
-    let job = Job::new(inference, route(inference, &model)?, &columns)?;
+    if explain {
+        require_column("an explanation", ("score", "reasons"))?;
+    }
+    let job = Job { explain, ..Job::new(inference, route(inference, &model)?, &columns, live)? };
     let key_column = job.key().map(|(_, at)| at as u32);
-    let used = match &job.input {
-        Input::View(mapping) => mapping.used(),
+    let mut used = match &job.input {
+        Input::View { .. } => job.mappings().flat_map(Mapping::used).collect(),
         Input::Bare(mapping) => mapping.used(),
     };
+    used.sort_unstable();
+    used.dedup();
     let positions =
         |numeric| used.iter().filter(|it| it.1 == numeric).map(|it| it.0 as u32).collect();
     // Trying values until the score is the entity's own would reveal the stored ones.
-    let overrides = matches!(&job.input, Input::View(mapping) if mapping.can_override());
+    let overrides = job.mappings().any(Mapping::can_override);
     let hidden = require_column("replacing an entity's features", ("feature_current", "value"))
         .err()
         .filter(|_| overrides);
-    let predictions = job.run(rows.into_iter().map(|row| row.cells).collect(), hidden).await?;
-    let message =
-        |Prediction { score, band, version, overridden, defaulted, error, departed, coverage }| {
-            proto::hearth::Prediction {
-                score,
-                band,
-                version,
-                overridden,
-                defaulted,
-                error,
-                departed,
-                coverage,
-            }
-        };
     Ok(PredictResponse {
-        predictions: predictions.into_iter().map(message).collect(),
+        predictions: job.run(rows.into_iter().map(|row| row.cells).collect(), hidden).await?,
         key_column,
         number_columns: positions(true),
         text_columns: positions(false),

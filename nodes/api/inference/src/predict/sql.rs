@@ -15,12 +15,17 @@ struct SqlModel {
     inference: Arc<Inference>,
     /// Chosen once, so that an activation does not split a statement between versions.
     routed: Routed,
+    live: Option<bool>,
     caller: Arc<Caller>,
     runtime: Handle,
 }
 
 /// `name` or `name@version`, with the rights of the present caller.
-pub fn predictor(inference: &Arc<Inference>, model: &str) -> Result<Box<dyn Predictor>, Error> {
+pub fn predictor(
+    inference: &Arc<Inference>,
+    model: &str,
+    live: Option<bool>,
+) -> Result<Box<dyn Predictor>, Error> {
     let caller = current();
     // Free SQL includes it: regions and class decide what each row is told, as they do for the table `score`.
     let right = if caller.free_sql && caller.may(Right::Score).is_err() {
@@ -30,18 +35,29 @@ pub fn predictor(inference: &Arc<Inference>, model: &str) -> Result<Box<dyn Pred
     };
     caller.may(right).map_err(|why| Error::Denied(format!("predict: {why}")))?;
     let (routed, runtime) = (route(inference, model)?, Handle::current());
-    Ok(Box::new(SqlModel { inference: Arc::clone(inference), routed, caller, runtime }))
+    Ok(Box::new(SqlModel { inference: Arc::clone(inference), routed, live, caller, runtime }))
 }
 
 impl Predictor for SqlModel {
     fn predict(&self, columns: &[String], rows: Vec<Row>) -> Result<Vec<Prediction>, Error> {
-        let job = Job::new(&self.inference, self.routed.clone(), columns)?;
+        let job = Job::new(&self.inference, self.routed.clone(), columns, self.live)?;
         let hidden = (self.caller.class < class("score", "score")).then(|| {
             let name = &self.caller.name;
             tonic::Status::permission_denied(format!(
                 "hidden: scores are sensitive, which {name} does not see"
             ))
         });
-        Ok(self.runtime.block_on(within(Arc::clone(&self.caller), job.run(rows, hidden)))?)
+        let run = within(Arc::clone(&self.caller), job.run(rows, hidden));
+        let predictions = self.runtime.block_on(run)?.into_iter().map(|it| Prediction {
+            score: it.score,
+            band: it.band,
+            version: it.version,
+            overridden: it.overridden,
+            defaulted: it.defaulted,
+            error: it.error,
+            departed: it.departed,
+            coverage: it.coverage,
+        });
+        Ok(predictions.collect())
     }
 }

@@ -1,8 +1,8 @@
 //! What a model takes and gives, and its configuration, as Triton's clients ask for them.
 
-use super::infer::{ENTITY, FEATURES};
 use crate::Inference;
 use crate::errors::from_serving;
+use crate::scoring::{ENTITY, FEATURES};
 use models::{CARD, Datatype, Format, TensorSpec};
 use proto::inference::model_metadata_response::TensorMetadata;
 use proto::inference::model_version_policy::PolicyChoice;
@@ -34,8 +34,24 @@ pub(super) fn known(inference: &Inference, name: &str) -> Result<(), Status> {
     crate::errors::check_exists(inference, name, "")
 }
 
-/// The tensors as a caller sees them: a model of features takes them, a bare file its own inputs.
+/// Every input that a caller can send, and the outputs. With a view, keys and request values follow the values.
 fn tensors(loaded: &Loaded) -> (Vec<TensorSpec>, Vec<TensorSpec>) {
+    let (mut inputs, outputs) = value_tensors(loaded);
+    let Some(view) = loaded.view() else { return (inputs, outputs) };
+    let is_free = |inputs: &[TensorSpec], name: &str| inputs.iter().all(|it| it.name != name);
+    if is_free(&inputs, ENTITY) {
+        inputs.push(TensorSpec::new(ENTITY, Datatype::Bytes, [-1, 1]));
+    }
+    for value in view.request() {
+        let prefix = if is_free(&inputs, &value.name) { "" } else { "request." };
+        let name = format!("{prefix}{}", value.name);
+        inputs.push(TensorSpec::new(name.as_str(), Datatype::Fp32, [-1, 1]));
+    }
+    (inputs, outputs)
+}
+
+/// A model of features takes them, a bare file its own inputs.
+fn value_tensors(loaded: &Loaded) -> (Vec<TensorSpec>, Vec<TensorSpec>) {
     let model = loaded.model();
     let score = TensorSpec::new("score", Datatype::Fp32, [-1, 1]);
     if loaded.takes_features() {
@@ -104,6 +120,8 @@ pub(super) fn config(
                 name: spec.name.clone(),
                 data_type: data_type(spec.datatype).into(),
                 dims: dims(spec),
+                // A caller sends either keys or values.
+                optional: loaded.view().is_some(),
             })
             .collect(),
         output: outputs

@@ -3,29 +3,18 @@
 use super::ask::Ask;
 use super::explained::{BASE, explained, is_explanation};
 use super::trace::Traced;
-use super::versions::Chosen;
 use super::{Surface, classification, parameters, sent, tensors, told, versions};
 use crate::Inference;
 use crate::errors::from_serving;
-use features::FeatureRows;
-use models::{Batch, Data, Priority, Tensor};
+use crate::scoring::{Part, SCORE, Traffic, is_short};
+use models::{Data, Priority, Tensor};
 use proto::inference::infer_parameter::ParameterChoice;
 use proto::inference::{InferParameter, ModelInferRequest, ModelInferResponse};
-use serving::watch::Codes;
 use serving::{Loaded, Moments, Routed, ServingError};
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tonic::Status;
-
-/// A run that will take longer does not hold up the thread that serves its connection.
-const SHORT: Duration = Duration::from_micros(500);
-/// Nor will so many rows with their exact contributions.
-const EXPLAINED_SHORT: usize = 8;
-/// The inputs that every model with a view takes.
-pub(super) const ENTITY: &str = "entity";
-pub(super) const FEATURES: &str = "features";
-pub(super) const SCORE: &str = "score";
 
 /// Answers a request in its turn. `deadline` is that of the call that brought it.
 pub(super) async fn run(
@@ -53,7 +42,9 @@ pub(super) async fn run(
     };
     let rows = request.inputs.first().and_then(|input| input.shape.first());
     let rows = rows.and_then(|rows| usize::try_from(*rows).ok()).unwrap_or(1);
-    if is_short(loaded, &request, rows) {
+    let explains = is_set(&request, "explain") == Some(true)
+        || request.outputs.iter().any(|output| is_explanation(&output.name));
+    if is_short(loaded, rows, explains) {
         moments.admitted = Instant::now();
         return perform(inference, surface, &routed, &request, moments);
     }
@@ -71,12 +62,8 @@ pub(super) async fn run(
     outcome.map_err(|refused| from_serving(&refused.into()))?
 }
 
-/// Whether it may run where the connection is served, by the runs that were.
-fn is_short(loaded: &Loaded, request: &ModelInferRequest, rows: usize) -> bool {
-    let explains = Wish::of(request).explain
-        || request.outputs.iter().any(|output| is_explanation(&output.name));
-    let explained = !explains || rows <= EXPLAINED_SHORT && loaded.explains_exactly();
-    explained && loaded.runs.guess(rows).is_some_and(|time| time <= SHORT)
+fn is_set(request: &ModelInferRequest, parameter: &str) -> Option<bool> {
+    request.parameters.get(parameter).map(parameters::is_true)
 }
 
 fn perform(
@@ -130,7 +117,7 @@ fn respond(
     let asked = parameters::asked(request, &surface.regions)?;
     let wanted: Vec<String> = asked.iter().map(|output| output.name.clone()).collect();
     left.inputs = inputs;
-    let answer = chosen(inference, routed, (&wanted, Wish::of(request)), moments, left);
+    let answer = answer(inference, routed, request, &wanted, moments, left);
     let answer = answer.map_err(|error| from_serving(&error))?;
     let loaded = &left.loaded;
     if let Some(timeout) = timeout.filter(|timeout| moments.begun.elapsed() > *timeout) {
@@ -176,290 +163,115 @@ pub(super) fn write_all(
     Ok(())
 }
 
-/// The answer of whichever version has to answer.
-fn chosen(
-    inference: &Inference,
-    routed: &Routed,
-    (wanted, wish): (&[String], Wish),
-    moments: &mut Moments,
-    left: &mut Left,
-) -> Result<Answer, ServingError> {
-    let inputs = &left.inputs;
-    let (canary, rows) = match versions::choose(routed, inputs)? {
-        Chosen::One(loaded) => {
-            left.loaded = Arc::clone(loaded);
-            let mut answer = answer(inference, loaded, inputs, wanted, wish, moments)?;
-            versions::one_version(&mut answer, loaded, wanted)?;
-            let took =
-                moments.inputs_read.zip(moments.inferred).map_or(Duration::ZERO, |(a, b)| b - a);
-            versions::shade(inference, (routed, loaded), inputs, &answer, took);
-            return Ok(answer);
-        }
-        Chosen::Split { canary, rows } => (canary, rows),
-    };
-    let mut side = |loaded: &Loaded, side| {
-        let part = versions::part(inputs, &rows, side)?;
-        let wanted: Vec<String> =
-            wanted.iter().filter(|name| *name != versions::VERSION).cloned().collect();
-        answer(inference, loaded, &part, &wanted, wish, moments)
-    };
-    let stable = routed.stable();
-    let both = (side(stable, false)?, side(canary, true)?);
-    versions::merge(&rows, both, (stable.version(), canary.version()))
-}
-
-/// What a call wants beside its outputs.
-#[derive(Clone, Copy)]
-struct Wish {
-    explain: bool,
-    /// Whether its scores count among those that drift is seen by; what somebody only tries need not.
-    watch: bool,
-}
-
-impl Wish {
-    fn of(request: &ModelInferRequest) -> Self {
-        let said = |name: &str| request.parameters.get(name).map(parameters::is_true);
-        Self { explain: said("explain") == Some(true), watch: said("watch") != Some(false) }
-    }
-}
-
 /// Output tensors with what is to be said of them.
 pub(super) struct Answer {
     pub(super) tensors: Vec<Tensor>,
     pub(super) rows: usize,
     pub(super) parameters: HashMap<String, InferParameter>,
-    /// The rows of features that were scored, where there were any.
-    pub(super) values: FeatureRows,
 }
 
-impl Answer {
-    /// Of what the request itself brought.
-    fn of_tensors(tensors: Vec<Tensor>, rows: usize) -> Self {
-        Self { tensors, rows, parameters: HashMap::new(), values: FeatureRows::default() }
-    }
-}
-
+/// The answer of whichever versions have to answer.
 fn answer(
     inference: &Inference,
-    loaded: &Loaded,
-    inputs: &[Tensor],
+    routed: &Routed,
+    request: &ModelInferRequest,
     wanted: &[String],
-    wish: Wish,
     moments: &mut Moments,
+    left: &mut Left,
 ) -> Result<Answer, ServingError> {
-    let keyed = inputs.iter().find(|input| input.name == ENTITY);
-    let rows = keyed.or(inputs.first()).map_or(0, Tensor::rows);
-    let rows_max = inference.limits.rows_per_request;
+    let (rows, rows_max) = (sent::rows(&left.inputs), inference.limits.rows_per_request);
     if rows > rows_max {
         return Err(ServingError::Invalid(format!(
             "a request may have {rows_max} rows, this one has {rows}"
         )));
     }
-    // A bare file's own input of the same name goes before ours.
-    let own = |name: &str| {
-        !loaded.takes_features() && loaded.model().inputs().iter().any(|spec| spec.name == name)
-    };
-    let inputs = &*loaded.bind(inputs)?;
-    loaded.check_gaps(inputs)?;
-    match inputs {
-        [one] if one.name == FEATURES && !own(FEATURES) => {
-            let values = matrix(loaded, one)?;
-            let tensors = scored(loaded, (&values, &[]), rows, wanted, wish, moments)?;
-            if wish.watch {
-                observe(loaded, &values, &tensors, &[]);
-            }
-            let parameters = told::model(loaded);
-            Ok(Answer { parameters, values, ..Answer::of_tensors(tensors, rows) })
-        }
-        several if several.iter().any(|each| each.name == ENTITY && !own(ENTITY)) => {
-            by_entity(inference, loaded, several, wanted, wish, moments)
-        }
-        _ => {
-            check_names(loaded, inputs)?;
-            by_own_inputs(loaded, inputs, rows, wanted, wish, moments)
-        }
+    let traffic = Traffic::live_if(is_set(request, "watch") != Some(false));
+    let (parts, keys) = sent::ask(inference, routed, &left.inputs, wanted, traffic, Some(moments))?;
+    let explain = is_set(request, "explain") == Some(true);
+    let (mut answers, mut places) = (Vec::new(), Vec::new());
+    for mut part in parts {
+        answers.push(match part.outputs.take() {
+            Some(outputs) => of_file(&part, outputs, wanted, explain)?,
+            None => of_features(&part, keys.is_some(), wanted, explain)?,
+        });
+        places.push((part.loaded, part.places));
     }
+    let answer = answers.pop().ok_or_else(|| ServingError::Failed("no version answered".into()))?;
+    if let (Some(first), [(stable, _), (canary, own)]) = (answers.pop(), &places[..]) {
+        let mut rows = vec![false; first.rows + answer.rows];
+        for at in own {
+            rows[*at] = true;
+        }
+        return versions::merge(&rows, (first, answer), (stable.version(), canary.version()));
+    }
+    if let Some((loaded, _)) = places.pop() {
+        left.loaded = loaded;
+    }
+    versions::one_version(answer, &left.loaded, wanted)
 }
 
-/// Names both ways to ask a model that has a view.
-fn check_names(loaded: &Loaded, inputs: &[Tensor]) -> Result<(), ServingError> {
-    let specs = loaded.model().inputs();
-    let is_known = |input: &&Tensor| specs.iter().any(|spec| spec.name == input.name);
-    match inputs.iter().find(|input| !is_known(input)) {
-        Some(input) if loaded.view().is_some() && loaded.takes_features() => {
-            Err(ServingError::Invalid(format!(
-                "no input `{}`: send `{FEATURES}` FP32 [-1, {}], or `{ENTITY}` BYTES [-1, 1] and the node reads them",
-                input.name,
-                loaded.model().features()
-            )))
-        }
-        _ => Ok(()),
-    }
-}
-
-fn by_entity(
-    inference: &Inference,
-    loaded: &Loaded,
-    inputs: &[Tensor],
+/// `score`, `band`, and whatever else is asked for, of rows of features. Those by key say where they came from.
+fn of_features(
+    part: &Part,
+    is_by_key: bool,
     wanted: &[String],
-    wish: Wish,
-    moments: &mut Moments,
+    explain: bool,
 ) -> Result<Answer, ServingError> {
-    if inputs.iter().any(|input| input.name == FEATURES) {
-        return Err(ServingError::Invalid(
-            "send `entity` without `features`: the node reads the features itself".to_owned(),
-        ));
-    }
-    let (keys, sent) = sent::read(loaded, inputs)?;
-    let entities = keys.iter().map(|key| std::str::from_utf8(key)).collect::<Result<Vec<_>, _>>();
-    let entities = entities
-        .map_err(|_| ServingError::Invalid(format!("input `{ENTITY}` is not UTF-8")))?
-        .into_iter();
-    let rows = inference.serving.models.read_rows(
-        &*inference.replica.machine().read(),
-        loaded,
-        entities,
-        &sent,
-    )?;
-    let unscored = rows.unscored();
-    let read = (&rows.features, unscored.as_slice());
-    let mut tensors = scored(loaded, read, keys.len(), wanted, wish, moments)?;
-    if wish.watch {
-        observe(loaded, &rows.features, &tensors, &rows.groups);
-    }
-    let names = loaded.manifest().features.as_slice();
-    let mut parameters = told::parameters(loaded, &rows);
-    if let Some(Data::Fp32(scores)) = tensors.first().map(|tensor| &tensor.data) {
-        let keys = keys.iter().map(|key| std::str::from_utf8(key).unwrap_or_default());
-        inference.note_served(loaded, keys.zip(scores.iter().copied().map(f64::from)));
-        let shares = told::grades(loaded, &rows.features, scores).map(|it| it.coverage);
-        parameters.extend(told::least_coverage(shares));
-    }
-    // What nobody measured is no reason: an explanation says so row by row.
-    let missing = [told::MISSING.to_owned()];
-    let wanted = if wanted.is_empty() && wish.explain { &missing[..] } else { wanted };
-    tensors.extend(told::by_row(&rows, names, keys.len(), wanted)?);
-    Ok(Answer { tensors, rows: keys.len(), parameters, values: rows.features })
-}
-
-/// The values of a `features` FP32 [N, d] input.
-pub(super) fn matrix(loaded: &Loaded, input: &Tensor) -> Result<FeatureRows, ServingError> {
-    if loaded.has_payloads() {
-        let inputs: Vec<String> = loaded.model().inputs().iter().map(ToString::to_string).collect();
-        return Err(ServingError::Invalid(format!(
-            "`{FEATURES}` cannot hold texts or sequences: send {}, or `{ENTITY}` BYTES [-1, 1]",
-            inputs.join(", ")
-        )));
-    }
-    let width = loaded.model().features();
-    let shaped =
-        matches!(input.shape.as_slice(), [_, columns] if width == 0 || *columns == width as i64);
-    match &input.data {
-        Data::Fp32(values) if shaped => {
-            Ok(FeatureRows { values: values.clone(), ..FeatureRows::default() })
-        }
-        _ => Err(ServingError::Invalid(format!(
-            "input `{FEATURES}` must be FP32 [-1, {width}] (-1 is free), got {} {:?}",
-            input.datatype, input.shape
-        ))),
-    }
-}
-
-/// `score`, `band` and, when asked for, `contributions` and `base`, of rows of which some are of nobody.
-fn scored(
-    loaded: &Loaded,
-    (values, unknown): (&FeatureRows, &[usize]),
-    rows: usize,
-    wanted: &[String],
-    wish: Wish,
-    moments: &mut Moments,
-) -> Result<Vec<Tensor>, ServingError> {
-    moments.inputs_read = Some(Instant::now());
-    let mut scores = loaded.score_rows(values, rows)?;
-    moments.inferred = Some(Instant::now());
-    for row in unknown {
-        if let Some(score) = scores.get_mut(*row) {
-            *score = f32::NAN;
-        }
-    }
-    if wanted == [SCORE] && !wish.explain {
-        return Ok(vec![Tensor::new(SCORE, [rows as i64, 1], Data::Fp32(scores))?]);
-    }
-    let mut tensors = told::graded(loaded, values, scores, wanted)?;
-    if wish.explain || wanted.iter().any(|name| is_explanation(name)) {
-        tensors.extend(explained(loaded, Batch::of(values, rows), unknown)?);
+    let Part { loaded, rows, scores, .. } = part;
+    let count = part.places.len();
+    let unscored: Vec<usize> = rows.refused.keys().copied().collect();
+    let mut tensors = if wanted == [SCORE] && !explain {
+        vec![Tensor::new(SCORE, [count as i64, 1], Data::Fp32(scores.clone()))?]
+    } else {
+        told::graded(loaded, &rows.features, scores.clone(), wanted)?
+    };
+    if explain || wanted.iter().any(|name| is_explanation(name)) {
+        tensors.extend(explained(loaded, part.batch(), &unscored)?);
     }
     let has_own = |name: &String| loaded.model().outputs().iter().any(|spec| spec.name == *name);
-    let own: Vec<String> = wanted
-        .iter()
-        .filter(|name| *name != "score" && !is_explanation(name) && has_own(name))
-        .cloned()
-        .collect();
+    let is_own = |name: &&String| *name != SCORE && !is_explanation(name) && has_own(name);
+    let own: Vec<String> = wanted.iter().filter(is_own).cloned().collect();
     if !own.is_empty() {
-        if !unknown.is_empty() {
-            let said = format!(
+        if !unscored.is_empty() {
+            return Err(ServingError::Invalid(format!(
                 "{} needs entities that are all known, and for whom the model is",
                 own.join(", ")
-            );
-            return Err(ServingError::Invalid(said));
+            )));
         }
-        tensors.extend(loaded.infer(&loaded.inputs_of(Batch::of(values, rows))?, &own)?);
+        tensors.extend(loaded.infer(&loaded.inputs_of(part.batch())?, &own)?);
     }
-    Ok(tensors)
+    if !is_by_key {
+        return Ok(Answer { tensors, rows: count, parameters: told::model(loaded) });
+    }
+    let mut parameters = told::parameters(loaded, rows);
+    let shares = told::grades(loaded, &rows.features, scores).map(|it| it.coverage);
+    parameters.extend(told::least_coverage(shares));
+    // What nobody measured is no reason: an explanation says so row by row.
+    let missing = [told::MISSING.to_owned()];
+    let wanted = if wanted.is_empty() && explain { &missing[..] } else { wanted };
+    tensors.extend(told::by_row(rows, &loaded.manifest().features, count, wanted)?);
+    Ok(Answer { tensors, rows: count, parameters })
 }
 
-/// Counts scores that were given, each with the row that it was made from. `score` is the first tensor.
-fn observe(
-    loaded: &Loaded,
-    FeatureRows { values, statuses, .. }: &FeatureRows,
-    tensors: &[Tensor],
-    groups: &[Codes],
-) {
-    let Some(Data::Fp32(scores)) = tensors.first().map(|tensor| &tensor.data) else { return };
-    loaded.watch().observe_rows(values, statuses, scores, groups);
-}
-
-/// The file's own outputs, with `score` beside them where one number has one meaning.
-fn by_own_inputs(
-    loaded: &Loaded,
-    inputs: &[Tensor],
-    rows: usize,
+/// The outputs of the model's own file.
+fn of_file(
+    part: &Part,
+    mut tensors: Vec<Tensor>,
     wanted: &[String],
-    wish: Wish,
-    moments: &mut Moments,
+    explain: bool,
 ) -> Result<Answer, ServingError> {
-    let outputs = loaded.model().outputs();
-    let has_own = |name: &String| outputs.iter().any(|spec| spec.name == *name);
-    let mut own: Vec<String> = wanted.iter().filter(|name| has_own(name)).cloned().collect();
-    moments.inputs_read = Some(Instant::now());
-    let mut tensors = Vec::new();
-    if wanted.is_empty() || !own.is_empty() {
-        // The score is counted, asked for or not.
-        let score = SCORE.to_owned();
-        let beside = !own.is_empty() && has_own(&score) && !own.contains(&score);
-        own.extend(beside.then_some(score));
-        tensors = loaded.infer(inputs, &own)?;
-        if let Some(at) = tensors.iter().position(|tensor| tensor.name == SCORE) {
-            if let Some(values) = loaded.rows_of(inputs).filter(|_| wish.watch) {
-                observe(loaded, &values, &tensors[at..=at], &[]);
-            }
-            if beside {
-                tensors.remove(at);
-            }
+    if explain || wanted.iter().any(|name| is_explanation(name)) {
+        if part.rows.features.values.is_empty() {
+            let said = "explain needs inputs that are all numbers";
+            return Err(ServingError::Invalid(said.to_owned()));
         }
-    }
-    if wish.explain || wanted.iter().any(|name| is_explanation(name)) {
-        let values = loaded.rows_of(inputs).ok_or_else(|| {
-            ServingError::Invalid("explain needs inputs that are all numbers".to_owned())
-        })?;
-        if loaded.has_payloads() {
+        if part.loaded.has_payloads() {
             // The file's own contributions would not add up with our base.
             tensors.retain(|tensor| !is_explanation(&tensor.name));
         }
-        tensors.extend(explained(loaded, Batch::of(&values, rows), &[])?);
+        tensors.extend(explained(&part.loaded, part.batch(), &[])?);
     }
-    moments.inferred = Some(Instant::now());
-    Ok(Answer::of_tensors(tensors, rows))
+    Ok(Answer { tensors, rows: part.places.len(), parameters: HashMap::new() })
 }
 
 /// The outputs in the order in which they were asked for; all of them where none was named.

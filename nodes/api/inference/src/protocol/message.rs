@@ -26,6 +26,15 @@ pub(crate) fn contribution(of: &Part, status: &str, loaded: Option<&Loaded>) -> 
     }
 }
 
+pub(crate) fn contributions(scored: &Scored, loaded: &Loaded) -> Vec<Contribution> {
+    let parts = scored.contributions.iter().zip(&scored.row.vector.statuses).enumerate();
+    parts
+        .map(|(at, (part, status))| {
+            contribution(part, loaded.rules().told(at, status.as_str()), Some(loaded))
+        })
+        .collect()
+}
+
 pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
     ScoreResponse {
         entity: scored.row.entity.clone(),
@@ -35,16 +44,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
         score: scored.score,
         band: scored.band.clone(),
         coverage: scored.coverage,
-        contributions: scored
-            .contributions
-            .iter()
-            .zip(&scored.row.vector.statuses)
-            .enumerate()
-            .map(|(at, (part, status))| {
-                let status = loaded.rules().told(at, status.as_str());
-                contribution(part, status, Some(loaded))
-            })
-            .collect(),
+        contributions: contributions(scored, loaded),
         base: scored.base,
         link: scored.link.to_owned(),
         log_index: scored.log_index,

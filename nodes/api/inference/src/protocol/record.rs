@@ -1,19 +1,18 @@
 //! An inference with `record=true`: each row is a decision of the ledger.
 
 use super::ask::Ask;
-use super::infer::{ENTITY, FEATURES, SCORE, in_order, matrix, write_all};
-use super::versions::Chosen;
-use super::{Surface, parameters, sent, tensors, told, versions};
+use super::infer::{in_order, write_all};
+use super::{Surface, parameters, sent, tensors, told};
 use crate::Inference;
 use crate::errors::from_serving;
 use crate::ledger::decisions::{Asked, write_down};
-use features::{FeatureRows, FeatureVector};
+use crate::scoring::{ENTITY, SCORE, Traffic, in_call_order};
+use features::FeatureVector;
 use futures::future::try_join_all;
-use models::{Batch, Data, Tensor};
+use models::{Data, Tensor};
 use proto::inference::infer_parameter::ParameterChoice;
 use proto::inference::{InferParameter, ModelInferRequest, ModelInferResponse};
-use serving::watch::Codes;
-use serving::{Loaded, Routed, Row, Scored, ServingError};
+use serving::{Loaded, Scored, ServingError};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
@@ -125,151 +124,27 @@ async fn score(
     let _permit = entered.map_err(|refused| from_serving(&refused.into()))?;
     let (inputs, raw) = tensors::read(request, &surface.regions)?;
     let asked = parameters::asked(request, &surface.regions)?;
-    let rows = read(inference, &routed, &inputs, entity).map_err(|error| from_serving(&error))?;
-    let own = rows.own_inputs.as_ref().zip(rows.rows.first());
-    let own = own.map(|(inputs, (by, _))| by.infer(inputs, &[])).transpose();
-    let own = own.map_err(|error| from_serving(&error))?;
-    let score = |(by, row): (Arc<Loaded>, Row)| {
-        let scored = inference.serving.models.score_row(&by, row, true)?;
-        Ok((by, scored))
-    };
-    let scored = rows.rows.into_iter().map(score).collect::<Result<_, _>>();
-    let scored = scored.map_err(|error| from_serving(&error))?;
-    Ok(Made { scored, given: rows.given, own, asked, raw })
+    let count = sent::rows(&inputs);
+    if count > ROWS_MAX {
+        return Err(from_serving(&ServingError::Invalid(format!(
+            "a request with record=true may have {ROWS_MAX} rows, this one has {count}"
+        ))));
+    }
+    let served = sent::ask(inference, &routed, &inputs, &[], Traffic::Recorded, None);
+    let (mut parts, keys) = served.map_err(|error| from_serving(&error))?;
+    let scored = in_call_order(&parts, |part, at| {
+        let entity = keys.as_ref().map_or(entity, |keys| keys[part.places[at]]);
+        let scored = part.scored(at, entity, true).map_err(|error| from_serving(&error));
+        scored.map(|scored| (Arc::clone(&part.loaded), scored))
+    });
+    let scored = scored.into_iter().collect::<Result<_, _>>()?;
+    let own = parts.pop().and_then(|part| part.outputs);
+    Ok(Made { scored, given: keys.is_none(), own, asked, raw })
 }
 
 /// The output that names the decisions.
 const DECISION_ID: &str = "decision_id";
 const BAND: &str = "band";
-
-struct ToScore {
-    rows: Vec<(Arc<Loaded>, Row)>,
-    given: bool,
-    /// The inputs of the model's own file as the rows have them.
-    own_inputs: Option<Vec<Tensor>>,
-}
-
-fn read(
-    inference: &Inference,
-    routed: &Routed,
-    inputs: &[Tensor],
-    entity: &str,
-) -> Result<ToScore, ServingError> {
-    let keyed = inputs.iter().find(|input| input.name == ENTITY);
-    let count = keyed.or(inputs.first()).map_or(0, Tensor::rows);
-    routed.stable().check_gaps(inputs)?;
-    if count > ROWS_MAX {
-        return Err(ServingError::Invalid(format!(
-            "a request with record=true may have {ROWS_MAX} rows, this one has {count}"
-        )));
-    }
-    let own = |name: &str| {
-        let stable = routed.stable();
-        !stable.takes_features() && stable.model().inputs().iter().any(|spec| spec.name == name)
-    };
-    if inputs.iter().any(|input| input.name == ENTITY) && !own(ENTITY) {
-        let rows = by_entity(inference, routed, inputs)?;
-        return Ok(ToScore { rows, given: false, own_inputs: None });
-    }
-    let by = match versions::choose(routed, inputs)? {
-        Chosen::One(loaded) => Arc::clone(loaded),
-        Chosen::Split { .. } => Arc::clone(routed.stable()),
-    };
-    let (values, own_inputs) = match &*by.bind(inputs)? {
-        [one] if one.name == FEATURES && !own(FEATURES) => (matrix(&by, one)?, None),
-        several => {
-            let (values, inputs) = as_recorded(&by, several, count)?;
-            (values, Some(inputs))
-        }
-    };
-    let rows =
-        given(&by, Batch::of(&values, count), entity).into_iter().map(|row| (Arc::clone(&by), row));
-    Ok(ToScore { rows: rows.collect(), given: true, own_inputs })
-}
-
-/// The file's own inputs as rows of FP32, which is what a record keeps, and these rows as its inputs:
-/// the answer is of what is written down.
-fn as_recorded(
-    by: &Loaded,
-    inputs: &[Tensor],
-    count: usize,
-) -> Result<(FeatureRows, Vec<Tensor>), ServingError> {
-    let Some(values) = by.rows_of(inputs).filter(|_| by.model().has_score()) else {
-        // What is wrong with the inputs themselves is said first.
-        by.infer(inputs, &[])?;
-        return Err(ServingError::Invalid(
-            "record=true needs inputs of numbers and a model with one score: send `entity` or `features`".to_owned(),
-        ));
-    };
-    let kept = by.inputs_of(Batch::of(&values, count))?;
-    for tensor in
-        inputs.iter().filter(|tensor| matches!(tensor.data, Data::Int64(_) | Data::Int32(_)))
-    {
-        if kept.iter().any(|each| each.name == tensor.name && each.data != tensor.data) {
-            let said = format!(
-                "record=true keeps FP32, which input `{}` does not fit: whole numbers up to 16777216 do",
-                tensor.name
-            );
-            return Err(ServingError::Invalid(said));
-        }
-    }
-    Ok((values, kept))
-}
-
-fn by_entity(
-    inference: &Inference,
-    routed: &Routed,
-    inputs: &[Tensor],
-) -> Result<Vec<(Arc<Loaded>, Row)>, ServingError> {
-    let (keys, of_stable) = sent::read(routed.stable(), inputs)?;
-    let state = inference.replica.machine().read();
-    let mut rows = Vec::with_capacity(keys.len());
-    for (at, key) in keys.iter().enumerate() {
-        let by = routed.of(key)?;
-        let of_other;
-        let sent = if Arc::ptr_eq(by, routed.stable()) {
-            &of_stable
-        } else {
-            of_other = sent::read(by, inputs)?.1;
-            &of_other
-        };
-        let key = std::str::from_utf8(key)
-            .map_err(|_| ServingError::Invalid(format!("input `{ENTITY}` is not UTF-8")))?;
-        rows.push((
-            Arc::clone(by),
-            inference.serving.models.read_row(&*state, by, (key, sent.row(at)))?,
-        ));
-    }
-    Ok(rows)
-}
-
-/// Rows of values that the caller sent.
-fn given(loaded: &Loaded, batch: Batch<'_>, entity: &str) -> Vec<Row> {
-    let width = batch.width();
-    let known = &loaded.manifest().features;
-    let names: Arc<[String]> = if known.len() == width {
-        known.clone().into()
-    } else {
-        (0..width).map(|at| format!("input_{at}")).collect()
-    };
-    let row = |FeatureRows { values, payloads, .. }| Row {
-        entity: entity.to_owned(),
-        vector: FeatureVector {
-            payloads,
-            view: "".into(),
-            fingerprint: "".into(),
-            names: Arc::clone(&names),
-            values,
-            statuses: vec![features::Status::Present; width],
-            event_times_us: vec![0; width],
-            as_of_us: 0,
-        },
-        log_index: 0,
-        groups: Codes::default(),
-        departed: false,
-    };
-    batch.rows().map(Batch::to_rows).map(row).collect()
-}
 
 fn outputs(
     scored: &[&Scored],

@@ -5,6 +5,9 @@ use crate::errors::from_serving;
 use crate::ledger::decisions;
 use crate::ledger::decisions::{Asked, caller_of, find, score_message};
 use crate::models::watched;
+use crate::scoring::{
+    Call, Errors, Input, Route, Table, Traffic, in_call_order, request_values, serve,
+};
 use crate::{Inference, ledger};
 use ::ledger::{Entry, link};
 use authorization::caller::current;
@@ -23,7 +26,7 @@ use proto::hearth::{
 };
 use raft::ReadLevel;
 use serving::admission::Permit;
-use serving::{Batch, Beside, Loaded, Replayed, Scored, Sent, replay, version_of};
+use serving::{Loaded, Replayed, Scored, replay, version_of};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Instant;
@@ -47,36 +50,45 @@ impl ScoresService {
         Self { inference }
     }
 
+    /// A score or an error for each entity, with the version that gave the score.
     fn run(
         &self,
-        model: &str,
-        version: &str,
-        entity: &str,
-        (explain, request): (bool, &HashMap<String, f64>),
-    ) -> Result<(Arc<Loaded>, Scored), Status> {
-        let models = &self.inference.serving.models;
-        // Version and row are of one index.
-        let (routed, loaded, row, sent) = {
-            let state = self.inference.replica.machine().read();
-            let routed =
-                models.route(&*state, model, version).map_err(|error| from_serving(&error))?;
-            let loaded = routed.of(entity.as_bytes()).map_err(|error| from_serving(&error))?;
-            let loaded = Arc::clone(loaded);
-            let sent = sent(&loaded, request).map_err(|it| ErrorCode::InvalidInput.status(it))?;
-            let row = models.read_row(&*state, &loaded, (entity, sent.row(0)));
-            (routed, loaded, row.map_err(|error| from_serving(&error))?, sent)
-        };
-        // A load must not count as the time of this score.
-        loaded.ensure_running().map_err(|error| from_serving(&error))?;
-        let begun = Instant::now();
-        let scored =
-            models.score_row(&loaded, row, explain).map_err(|error| from_serving(&error))?;
-        let (rows, scores) = (Batch::of_vector(&scored.row.vector), &[scored.score as f32][..]);
-        let took = begun.elapsed();
-        let (routed, sent) = (&routed, &sent);
-        let beside = Beside { routed, answered: &loaded, rows, scores, sent, took };
-        models.shade(&beside, std::iter::once(entity));
-        Ok((loaded, scored))
+        route: Route<'_>,
+        keys: &[&str],
+        request: &HashMap<String, f64>,
+        traffic: Traffic,
+        explain: bool,
+    ) -> Vec<Result<(Arc<Loaded>, Scored), Status>> {
+        let mut columns: Vec<_> =
+            request.iter().map(|(name, value)| (name.as_str(), vec![*value])).collect();
+        columns.sort_by_key(|(name, _)| *name);
+        let given = &request_values(keys.len(), &columns);
+        let input = Input::Table(Table { count: keys.len(), keys: Some(keys), given });
+        let call = Call { route, input, traffic, errors: Errors::PerRow, moments: None };
+        match serve(&self.inference, call) {
+            Ok(parts) => in_call_order(&parts, |part, at| {
+                let scored = part.scored(at, keys[part.places[at]], explain);
+                scored.map(|it| (Arc::clone(&part.loaded), it)).map_err(|it| from_serving(&it))
+            }),
+            Err(error) => vec![Err(from_serving(&error)); keys.len()],
+        }
+    }
+
+    /// The answers of `ScoreMany` for the entities of one turn.
+    fn run_many(&self, request: &ScoreManyRequest, entities: &[String]) -> Vec<ScoreResponse> {
+        let route = Route::Current { model: &request.model, version: &request.version };
+        let keys: Vec<&str> = entities.iter().map(String::as_str).collect();
+        let results = self.run(route, &keys, &request.request, Traffic::Live, request.explain);
+        let answers = results.into_iter().zip(entities).map(|(result, entity)| match result {
+            Ok((loaded, scored)) => message(&scored, &loaded),
+            Err(status) => ScoreResponse {
+                entity: entity.clone(),
+                error: status.message().to_owned(),
+                error_code: CodedError::of(&status).error_code.into(),
+                ..Default::default()
+            },
+        });
+        answers.collect()
     }
 
     /// Waits for the call's turn, by the model's priority or a lower one that is asked for.
@@ -96,16 +108,6 @@ impl ScoresService {
         let entered = self.inference.serving.admission.enter(priority, deadline).await;
         entered.map_err(|refused| from_serving(&refused.into()))
     }
-}
-
-/// What came with a call, as the model's view takes it.
-fn sent(loaded: &Loaded, request: &HashMap<String, f64>) -> Result<Sent, String> {
-    let Some(view) = loaded.view() else { return Ok(Sent::default()) };
-    let mut columns: Vec<_> =
-        request.iter().map(|(name, value)| (name.as_str(), vec![*value])).collect();
-    columns.sort_by_key(|(name, _)| *name);
-    let sent = Sent::of(view, 1, &columns)?;
-    sent.check(view).map(|()| sent)
 }
 
 #[macros::boxed]
@@ -131,12 +133,12 @@ impl Scores for ScoresService {
         .await?;
         let _permit = self.turn((&request.model, &request.version), asked, deadline).await?;
         let explain = request.explain || request.record;
-        let (loaded, scored) = self.run(
-            &request.model,
-            &request.version,
-            &request.entity,
-            (explain, &request.request),
-        )?;
+        let route = Route::Current { model: &request.model, version: &request.version };
+        let traffic = if request.record { Traffic::Recorded } else { Traffic::Live };
+        let keys = [request.entity.as_str()];
+        let result = self.run(route, &keys, &request.request, traffic, explain).pop();
+        let (loaded, scored) =
+            result.ok_or_else(|| Status::internal("the call has no result"))??;
         if let Some(reason) = scored.unexplained.as_ref().filter(|_| request.explain) {
             return Err(Status::failed_precondition(reason.clone()));
         }
@@ -149,8 +151,6 @@ impl Scores for ScoresService {
             let record = scored.to_record(&loaded);
             let written = decisions::write_down(&self.inference, record, &asked).await?;
             response.decision_id = written.decision_id;
-        } else {
-            self.inference.note_served(&loaded, [(request.entity.as_str(), scored.score)]);
         }
         Ok(Response::new(response))
     }
@@ -204,31 +204,19 @@ impl Scores for ScoresService {
             &request.entities,
         )
         .await?;
-        let (model, version, explain) = (request.model, request.version, request.explain);
-        let of = Arc::new((this, model, version, request.request));
-        let answers = futures::stream::iter(request.entities.into_iter().enumerate());
-        let answers = answers.then(move |(at, entity)| {
-            let of = Arc::clone(&of);
+        let turns = (0..request.entities.len()).step_by(ENTITIES_PER_TURN);
+        let shared = Arc::new((this, request));
+        let answers = futures::stream::iter(turns).then(move |from| {
+            let shared = Arc::clone(&shared);
             async move {
-                let (this, model, version, sent) = &*of;
-                if at.is_multiple_of(ENTITIES_PER_TURN) {
-                    this.turn((model, version), asked, deadline).await?;
-                }
-                match this.run(model, version, &entity, (explain, sent)) {
-                    Ok((loaded, scored)) => {
-                        this.inference.note_served(&loaded, [(entity.as_str(), scored.score)]);
-                        Ok(message(&scored, &loaded))
-                    }
-                    Err(status) => Ok(ScoreResponse {
-                        entity,
-                        error: status.message().to_owned(),
-                        error_code: CodedError::of(&status).error_code.into(),
-                        ..Default::default()
-                    }),
-                }
+                let (this, request) = &*shared;
+                this.turn((&request.model, &request.version), asked, deadline).await?;
+                let to = request.entities.len().min(from + ENTITIES_PER_TURN);
+                let answers = this.run_many(request, &request.entities[from..to]);
+                Ok::<_, Status>(futures::stream::iter(answers).map(Ok::<_, Status>))
             }
         });
-        Ok(Response::new(answers.boxed()))
+        Ok(Response::new(answers.try_flatten().boxed()))
     }
 
     async fn get_decision(

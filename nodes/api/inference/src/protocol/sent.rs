@@ -2,16 +2,19 @@
 
 use super::ask::Ask;
 use super::explained::is_explanation;
-use super::infer::ENTITY;
 use super::{Surface, parameters, record, tensors};
 use crate::Inference;
+use crate::scoring::{
+    Call, ENTITY, Errors, FEATURES, Input, Part, Route, Table, Traffic, is_own_input,
+    request_values, serve,
+};
 use authorization::asked_about;
 use authorization::caller::current;
 use authorization::enforcement::require_column;
 use models::{Data, Tensor};
 use proto::inference::ModelInferRequest;
 use schema::EntityKind;
-use serving::{Loaded, Sent, SentColumn, ServingError};
+use serving::{Loaded, Moments, Routed, SentColumn, ServingError};
 use std::time::Instant;
 use tonic::Status;
 
@@ -66,26 +69,50 @@ pub(super) async fn check_entities(
     crate::audited::scored(inference, (&request.model_name, &request.model_version), keys).await
 }
 
-/// The tensor of the keys, and the values that were sent with it.
-pub(super) fn read<'a>(
-    loaded: &Loaded,
+pub(super) fn rows(inputs: &[Tensor]) -> usize {
+    inputs.iter().find(|input| input.name == ENTITY).or(inputs.first()).map_or(0, Tensor::rows)
+}
+
+/// Serves the inputs of a request. Returns its keys too, if it is by entity.
+pub(super) fn ask<'a>(
+    inference: &Inference,
+    routed: &Routed,
     inputs: &'a [Tensor],
-) -> Result<(&'a [Vec<u8>], Sent), ServingError> {
+    wanted: &[String],
+    traffic: Traffic,
+    moments: Option<&mut Moments>,
+) -> Result<(Vec<Part>, Option<Vec<&'a str>>), ServingError> {
+    let (route, errors) = (Route::Chosen(routed), Errors::PerCall);
     let mut named = inputs.iter().filter(|input| input.name == ENTITY);
-    let keys = named.next();
+    let Some(keys) = named.next().filter(|_| !has_own_entity(routed.stable())) else {
+        let input = Input::Tensors { inputs, wanted };
+        return Ok((serve(inference, Call { route, input, traffic, errors, moments })?, None));
+    };
     if named.next().is_some() {
         return Err(ServingError::Invalid(format!("input `{ENTITY}` is there twice")));
     }
-    let keys = keys.map_or(Ok(&[][..]), keys_of)?;
-    let Some(view) = loaded.view() else { return Ok((keys, Sent::default())) };
+    if inputs.iter().any(|input| input.name == FEATURES) {
+        return Err(ServingError::Invalid(
+            "send `entity` without `features`: the node reads the features itself".to_owned(),
+        ));
+    }
+    let keys: Result<Vec<_>, _> = keys_of(keys)?.iter().map(|it| std::str::from_utf8(it)).collect();
+    let keys = keys.map_err(|_| ServingError::Invalid(format!("input `{ENTITY}` is not UTF-8")))?;
     let columns = inputs.iter().filter(|input| input.name != ENTITY).map(column);
     let columns = columns.collect::<Result<Vec<_>, _>>()?;
-    let sent =
-        Sent::of(view, keys.len(), &columns).and_then(|sent| sent.check(view).map(|()| sent));
-    Ok((keys, sent.map_err(ServingError::Invalid)?))
+    let given = &request_values(keys.len(), &columns);
+    let input = Input::Table(Table { count: keys.len(), keys: Some(&keys), given });
+    let parts = serve(inference, Call { route, input, traffic, errors, moments })?;
+    Ok((parts, Some(keys)))
 }
 
-pub(super) fn keys_of(input: &Tensor) -> Result<&[Vec<u8>], ServingError> {
+/// Whether `entity` is an input of the model's file, or a column of a model without a view.
+fn has_own_entity(loaded: &Loaded) -> bool {
+    let mut columns = loaded.signature().columns.iter();
+    is_own_input(loaded, ENTITY) || (loaded.view().is_none() && columns.any(|it| it.name == ENTITY))
+}
+
+fn keys_of(input: &Tensor) -> Result<&[Vec<u8>], ServingError> {
     match &input.data {
         Data::Bytes(keys) => Ok(keys),
         _ => Err(ServingError::Invalid(format!(

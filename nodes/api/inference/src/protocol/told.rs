@@ -28,14 +28,19 @@ pub(super) fn parameters(loaded: &Loaded, rows: &Rows) -> HashMap<String, InferP
     tell("log_index", ParameterChoice::Int64Param(rows.log_index as i64));
     tell(OLDEST, ParameterChoice::Int64Param(rows.oldest_us.unwrap_or(0)));
     let Gaps { missing, stale } = rows.gaps(&loaded.manifest().features);
-    let list = |rows: &[usize]| rows.iter().map(usize::to_string).collect::<Vec<_>>().join(",");
-    let (unknown, not_for) = (list(&rows.unknown), list(&rows.not_for));
+    let list = |is_listed: &dyn Fn(usize) -> bool| {
+        let listed = (0..rows.departed.len()).filter(|at| is_listed(*at));
+        listed.map(|at| at.to_string()).collect::<Vec<_>>().join(",")
+    };
+    let unknown =
+        list(&|at| matches!(rows.refused.get(&at), Some(ServingError::UnknownEntity { .. })));
+    let not_for = list(&|at| matches!(rows.refused.get(&at), Some(ServingError::NotFor { .. })));
     for (name, text) in [
         ("missing_features", missing),
         ("stale_features", stale),
         ("unknown_rows", unknown),
         ("not_for_rows", not_for),
-        ("departed_rows", list(&rows.departed)),
+        ("departed_rows", list(&|at| rows.departed[at] == Some(true))),
     ] {
         if !text.is_empty() {
             tell(name, ParameterChoice::StringParam(text));

@@ -1,106 +1,15 @@
-//! Which version answers which row of a request, answers put together from two versions, and what of
-//! them goes on into shadow.
+//! Answers that are put together from two versions, and the version of each row.
 
-use super::infer::{Answer, ENTITY};
+use super::infer::Answer;
 use super::parameters;
-use crate::Inference;
-use features::FeatureRows;
-use models::{Batch, Data, Tensor};
+use models::{Data, Tensor};
 use proto::inference::InferParameter;
 use proto::inference::infer_parameter::ParameterChoice;
-use serving::{Asked, Beside, Loaded, Routed, Sent, ServingError};
+use serving::{Loaded, ServingError};
 use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
-use std::time::Duration;
 
 /// The version of each row; given where it is asked for, and where rows differ in it.
-pub(super) const VERSION: &str = "version";
-
-/// Who answers.
-pub(super) enum Chosen<'a> {
-    One(&'a Arc<Loaded>),
-    /// Row by row, true for the canary.
-    Split {
-        canary: &'a Arc<Loaded>,
-        rows: Vec<bool>,
-    },
-}
-
-/// An entity has one version on every node. What names no entity goes by its own first row.
-pub(super) fn choose<'a>(
-    routed: &'a Routed,
-    inputs: &[Tensor],
-) -> Result<Chosen<'a>, ServingError> {
-    if !routed.is_split() {
-        return Ok(Chosen::One(routed.stable()));
-    }
-    let Some(keys) = entities(routed.stable(), inputs) else {
-        return routed.of(&first_row(inputs)).map(Chosen::One);
-    };
-    let mut rows = Vec::with_capacity(keys.len());
-    let mut canary = None;
-    for key in keys {
-        let version = routed.of(key)?;
-        let is_canary = !Arc::ptr_eq(version, routed.stable());
-        canary = canary.or(is_canary.then_some(version));
-        rows.push(is_canary);
-    }
-    Ok(match canary {
-        None => Chosen::One(routed.stable()),
-        Some(canary) if rows.iter().all(|each| *each) => Chosen::One(canary),
-        Some(canary) => Chosen::Split { canary, rows },
-    })
-}
-
-fn entities<'a>(loaded: &Loaded, inputs: &'a [Tensor]) -> Option<&'a [Vec<u8>]> {
-    let takes_keys = loaded.takes_features() || loaded.has_payloads();
-    let keys = inputs.iter().find(|input| input.name == ENTITY && takes_keys)?;
-    if let Data::Bytes(keys) = &keys.data { Some(keys) } else { None }
-}
-
-/// The bytes of the first row of the first input.
-fn first_row(inputs: &[Tensor]) -> Vec<u8> {
-    let Some(input) = inputs.first() else { return Vec::new() };
-    let columns = input.data.len() / input.rows().max(1);
-    match &input.data {
-        Data::Fp32(all) => all.iter().take(columns).flat_map(|each| each.to_le_bytes()).collect(),
-        Data::Fp64(all) => all.iter().take(columns).flat_map(|each| each.to_le_bytes()).collect(),
-        Data::Int64(all) => all.iter().take(columns).flat_map(|each| each.to_le_bytes()).collect(),
-        Data::Int32(all) => all.iter().take(columns).flat_map(|each| each.to_le_bytes()).collect(),
-        Data::Bytes(all) => all.iter().take(columns).flatten().copied().collect(),
-        // Of few values each: these go by their number.
-        other => other.len().to_le_bytes().to_vec(),
-    }
-}
-
-/// The rows of one side as a request of its own: keys, and what was sent with them.
-pub(super) fn part(
-    inputs: &[Tensor],
-    rows: &[bool],
-    side: bool,
-) -> Result<Vec<Tensor>, ServingError> {
-    fn own<T: Clone>(all: &[T], rows: &[bool], side: bool) -> Vec<T> {
-        let kept = all.iter().zip(rows).filter(|(_, each)| **each == side);
-        kept.map(|(each, _)| each.clone()).collect()
-    }
-    let part = |input: &Tensor| {
-        // One value for all of them is one for each side.
-        if input.data.len() == 1 && rows.len() > 1 {
-            return Ok(input.clone());
-        }
-        let data = match &input.data {
-            Data::Bytes(all) => Data::Bytes(own(all, rows, side)),
-            Data::Fp32(all) => Data::Fp32(own(all, rows, side)),
-            Data::Fp64(all) => Data::Fp64(own(all, rows, side)),
-            Data::Int32(all) => Data::Int32(own(all, rows, side)),
-            Data::Int64(all) => Data::Int64(own(all, rows, side)),
-            // Refused by whoever reads it.
-            _ => return Ok(input.clone()),
-        };
-        Ok(Tensor::new(input.name.as_str(), [data.len() as i64, 1], data)?)
-    };
-    inputs.iter().map(part).collect()
-}
+const VERSION: &str = "version";
 
 /// Puts the answers of both sides together, row by row.
 pub(super) fn merge(
@@ -120,7 +29,7 @@ pub(super) fn merge(
     let mut parameters = told(rows, (stable.parameters, canary.parameters));
     let choice = ParameterChoice::StringParam(versions.1.to_owned());
     parameters.insert("canary_version".to_owned(), parameters::of(choice));
-    Ok(Answer { tensors, rows: rows.len(), parameters, values: FeatureRows::default() })
+    Ok(Answer { tensors, rows: rows.len(), parameters })
 }
 
 fn version_rows(rows: &[bool], (stable, canary): (&str, &str)) -> Result<Tensor, ServingError> {
@@ -129,18 +38,18 @@ fn version_rows(rows: &[bool], (stable, canary): (&str, &str)) -> Result<Tensor,
     Ok(Tensor::new(VERSION, [rows.len() as i64, 1], Data::Bytes(all))?)
 }
 
-/// The version of every row, where it is asked for and one version answers them all.
+/// Adds the version of every row, where it is asked for and one version answers them all.
 pub(super) fn one_version(
-    answer: &mut Answer,
+    mut answer: Answer,
     loaded: &Loaded,
     wanted: &[String],
-) -> Result<(), ServingError> {
+) -> Result<Answer, ServingError> {
     let is_own = answer.tensors.iter().any(|each| each.name == VERSION);
     if !is_own && wanted.iter().any(|name| name == VERSION) {
         let rows = vec![false; answer.rows];
         answer.tensors.push(version_rows(&rows, (loaded.version(), ""))?);
     }
-    Ok(())
+    Ok(answer)
 }
 
 fn interleave(rows: &[bool], own: Tensor, other: &Tensor) -> Result<Tensor, ServingError> {
@@ -226,39 +135,6 @@ fn both(rows: &[bool], name: &str, a: &str, b: &str) -> String {
     let mut all = [places(false, a), places(true, b)].concat();
     all.sort_unstable();
     all.iter().map(usize::to_string).collect::<Vec<_>>().join(",")
-}
-
-/// Hands an answer of the active version to its shadow; costs nothing where there is none.
-pub(super) fn shade(
-    inference: &Inference,
-    (routed, loaded): (&Routed, &Arc<Loaded>),
-    inputs: &[Tensor],
-    answer: &Answer,
-    took: Duration,
-) {
-    if !routed.has_shadow() {
-        return;
-    }
-    let score = answer.tensors.iter().find(|tensor| tensor.name == "score");
-    let Some(Data::Fp32(scores)) = score.map(|tensor| &tensor.data) else { return };
-    let keys = entities(loaded, inputs);
-    let sent = keys.and_then(|_| super::sent::read(loaded, inputs).ok());
-    let sent = sent.map_or_else(Sent::default, |(_, sent)| sent);
-    let (rows, sent) = (Batch::of(&answer.values, answer.rows), &sent);
-    let beside = Beside { routed, answered: loaded, rows, scores, sent, took };
-    if let Some(keys) = keys {
-        let names = keys.iter().map(|key| std::str::from_utf8(key).unwrap_or_default());
-        inference.serving.models.shade(&beside, names);
-        return;
-    }
-    let Some(shadow) = routed.shadow_of(&first_row(inputs), loaded) else { return };
-    let asked = if rows.values().is_empty() {
-        Asked::Inputs(inputs.to_vec())
-    } else {
-        let (values, entities) = (answer.values.clone(), Vec::new());
-        Asked::Rows { values, entities, sent: Ok(Sent::default()) }
-    };
-    inference.serving.models.offer(&beside, shadow, (asked, scores.clone()));
 }
 
 #[cfg(test)]

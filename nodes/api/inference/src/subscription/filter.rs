@@ -38,6 +38,14 @@ impl Filter {
         check_model(inference, &model)?;
         let mut versions = inference.serving.models.all_loaded();
         versions.retain(|version| model.is_empty() || version.name() == model);
+        if let Some(value) = versions.first().and_then(|it| it.lacking_request(&[]))
+            && !model.is_empty()
+            && versions.iter().all(|it| it.lacking_request(&[]).is_some())
+        {
+            return Err(ErrorCode::InvalidSubscription.status(format!(
+                "model {model} needs request value `{value}`, so it answers only calls and stores no scores"
+            )));
+        }
         let known: BTreeSet<&str> =
             versions.iter().flat_map(|it| it.manifest().band_names()).collect();
         // A node that has not loaded the model yet cannot tell.

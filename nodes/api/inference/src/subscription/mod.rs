@@ -18,7 +18,6 @@ use proto::hearth::{ScoreUpdate, WatchScoresRequest};
 use replica::{NextScores, out_of_service};
 use schema::table::{Cell, decode_row};
 use scores::ScoreBatch;
-use state::Level;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{broadcast, mpsc};
@@ -43,7 +42,7 @@ pub async fn subscribe(
     inference: &Arc<Inference>,
     request: WatchScoresRequest,
 ) -> Result<(u64, Pages), Status> {
-    check_rights(&current())?;
+    let anonymous_for = check_rights(current(), &request)?;
     let slot = handlers::limits::subscriptions::SCORES.open(&current().name)?;
     let replica = &inference.replica;
     let next = match (request.from_log_index, request.from_seq) {
@@ -59,17 +58,20 @@ pub async fn subscribe(
         let headers = tonic::metadata::MetadataMap::new();
         authorization::reading::reach(replica, &headers, raft::ReadLevel::Linearizable).await?;
     }
-    replica
-        .until_level(|level| level >= Level::STREAM_SCORING)
-        .await
-        .map_err(|error| from_raft(&error))?;
     let explain = request.explain;
     let provisional = request.provisional.then(|| inference.serving.scorers.watch_provisional());
     Box::pin(check_last_score(inference, next)).await?;
     let filter = Filter::new(inference, request)?;
     let (pages, received) = mpsc::channel(PAGES_QUEUED);
-    let mut cursor =
-        Cursor { inference: Arc::clone(inference), filter, explain, provisional, next, pages };
+    let mut cursor = Cursor {
+        inference: Arc::clone(inference),
+        filter,
+        anonymous_for,
+        explain,
+        provisional,
+        next,
+        pages,
+    };
     cursor.check_leader()?;
     let task = tokio::spawn(async move {
         let _slot = slot;
@@ -99,20 +101,30 @@ async fn check_last_score(
     Ok(())
 }
 
-/// A subscription lists who there is, so it takes more than scoring a key that the caller knows already.
-fn check_rights(caller: &Caller) -> Result<(), Status> {
+/// A subscription lists who there is, so it takes more than scoring a key that the caller knows already. Whoever
+/// decides about rollouts gets the scores without their entities; such a caller is returned.
+fn check_rights(
+    caller: Arc<Caller>,
+    request: &WatchScoresRequest,
+) -> Result<Option<Arc<Caller>>, Status> {
     caller.may(Right::Score).map_err(|why| Status::permission_denied(why.to_string()))?;
-    if caller.class < schema::Class::Personal {
-        let said =
-            format!("{} may not see personal data, and scores name people and homes", caller.name);
-        return Err(Status::permission_denied(said));
+    if caller.class >= schema::Class::Personal {
+        return Ok(None);
     }
-    Ok(())
+    let names_nobody = request.entities.is_empty() && request.region.is_empty();
+    if names_nobody && caller.may(Right::ServeModels).is_ok() {
+        return Ok(Some(caller));
+    }
+    let said =
+        format!("{} may not see personal data, and scores name people and homes", caller.name);
+    Err(Status::permission_denied(said))
 }
 
 struct Cursor {
     inference: Arc<Inference>,
     filter: Filter,
+    /// The caller, if the scores go out without entity and region.
+    anonymous_for: Option<Arc<Caller>>,
     explain: bool,
     provisional: Option<broadcast::Receiver<Arc<ScoreBatch>>>,
     /// Log index and `seq` of the first score that has not been queued yet.
@@ -225,6 +237,13 @@ impl Cursor {
             (score.provisional || (score.log_index, score.seq) >= self.next)
                 && self.filter.matches(score, &regions)
         });
+        if let Some(caller) = &self.anonymous_for {
+            page.retain(|score| caller.sees_region(&score.region));
+            for score in &mut page {
+                (score.entity, score.region) = (String::new(), String::new());
+                score.hidden = vec!["entity".to_owned(), "region".to_owned()];
+            }
+        }
         if page.is_empty() {
             return Ok(());
         }

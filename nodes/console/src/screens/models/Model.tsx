@@ -19,9 +19,9 @@ import { ModelSteps, VersionSteps } from "./Steps";
 import { activeOf, newestFirst, pathOf, REFRESH_MS, StateTag, type Version } from "./versions";
 import { actionLabel, modelLabel, stateLabel } from "./words";
 
-/** The stream names people and homes. The class is known only of an account with one purpose. */
+/** The stream names people and homes, except to a model officer. The class is known only of an account with one purpose. */
 const seesScores = (): boolean =>
-  !session.me.is_city && can("score") && ["personal", "sensitive"].includes(session.me.class);
+  !session.me.is_city && can("score") && (can("serve_models") || ["personal", "sensitive"].includes(session.me.class));
 
 function History({ of: { history } }: { of: Version }): ReactNode {
   const earlier = (history[0]?.seq ?? 1) - 1;

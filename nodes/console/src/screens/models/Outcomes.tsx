@@ -1,6 +1,7 @@
 /** How often each band came true in this district. */
 
 import type { ReactNode } from "react";
+import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { useRpc } from "../../api/queries";
 import { labels, t } from "../../i18n";
@@ -8,7 +9,8 @@ import { number, percent } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
-import type { Version } from "./versions";
+import { useWatch } from "./Monitoring";
+import { pathOf, type Version } from "./versions";
 import { bandLabel, bandTone } from "./words";
 
 type Band = Api["BandOutcomes"];
@@ -29,14 +31,25 @@ const figure = (title: string, text: (band: Band) => string) => ({
   cell: (band: Band) => (band.hidden.length > 0 ? t("例数过少", "too few") : text(band)),
 });
 
-export function Outcomes({ of: { name, version } }: { of: Version }): ReactNode {
+export function Outcomes({ of }: { of: Version }): ReactNode {
+  const { name, version } = of;
+  // Outcomes that callers report are counted by score, not by band.
+  const reported = useWatch(of).data?.outcomes ?? 0;
+  const calibration = reported > 0 && (
+    <p>
+      {t(`调用方已报送 ${number(reported)} 条实际结果，见`, `Callers have reported ${number(reported)} outcomes: see `)}
+      <Link to={`${pathOf(of)}/monitoring`}>{t("校准", "Calibration")}</Link>
+      {t("。", ".")}
+    </p>
+  );
   const empty = (
-    <Empty title={t("此版本还没有实际结果", "This version has no outcomes yet")}>
+    <Empty title={t("此版本还没有来自日常工作的结果", "This version has no outcomes from daily work yet")}>
       {t("办结任务和预警、作出审批、收到评价后，会自动记在这里。", "Closed tasks and cases, decisions and ratings come here by themselves.")}
     </Empty>
   );
   return (
     <Panel title={TITLE}>
+      {calibration}
       <Loaded query={useRpc("Models/GetOutcomes", { name, version })}>
         {({ bands }) => (
           <Table

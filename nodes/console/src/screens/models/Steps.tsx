@@ -2,6 +2,7 @@
 
 import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
+import { ApiError } from "../../api/client";
 import { askFirst } from "../../api/protection";
 import { actor } from "../../api/session";
 import { t } from "../../i18n";
@@ -81,13 +82,34 @@ const VERSION_STEPS: Step[] = [
   },
 ];
 
-const ROLLBACK: Step = {
-  action: "rollback",
-  effect: t(
-    "立即换回上一个在用版本，不受门槛限制。",
-    "The version that was active before takes over at once. No gate stops this.",
-  ),
-};
+/** A rollback ends a running canary, and otherwise returns to the earlier version. It is not offered without either. */
+function rollback(versions: Version[]): Step[] {
+  const [active, canary] = [activeOf(versions), versions.find((each) => each.state === "canary")];
+  if (!active || !(canary || active.previous)) return [];
+  const effect = canary
+    ? t(
+        `立即结束版本 ${canary.version} 的灰度（${canary.share}%）。在用版本 ${active.version} 不变，并给出全部评分。`,
+        `The canary of version ${canary.version} (${canary.share}%) ends at once. Version ${active.version} stays active and gives all scores.`,
+      )
+    : t(
+        `立即由版本 ${active.previous} 换下在用版本 ${active.version}，不受门槛限制。`,
+        `Version ${active.previous} takes over from version ${active.version} at once. No gate stops this.`,
+      );
+  return [{ action: "rollback", effect }];
+}
+
+/** The node ends a gate's refusal with advice for the command line. This form has a box for that. */
+function refuseWithOwnAdvice(error: unknown): never {
+  if (!(error instanceof ApiError) || !error.message.includes("--force")) throw error;
+  const cause = error.message.replace(/[;:][^;:]*--force.*$/s, "");
+  throw new Error(
+    t(
+      `此版本未达到门槛，没有执行。请等它达到门槛，或勾选“即使未达到门槛也执行”。（${cause}）`,
+      `${cause}. Wait until the version passes, or tick “Override the gates”.`,
+    ),
+  );
+}
+
 const KILL: Step = {
   action: "kill",
   isGrave: true,
@@ -126,7 +148,7 @@ function StepForm({ step, of, active, onDone }: Props & { onDone: () => void }):
       share: Number(values.share),
       force: isTicked && !isUncompared,
       accept_not_compared: isTicked && isUncompared,
-    });
+    }).catch(refuseWithOwnAdvice);
     onDone();
   }
   return (
@@ -193,5 +215,5 @@ export function VersionSteps({ of, active }: Omit<Props, "step">): ReactNode {
 
 export function ModelSteps({ versions }: { versions: Version[] }): ReactNode {
   const of = activeOf(versions) ?? versions[0];
-  return of && <StepButtons steps={[...(versions.length > 1 ? [ROLLBACK] : []), of.killed ? REVIVE : KILL]} of={of} />;
+  return of && <StepButtons steps={[...rollback(versions), of.killed ? REVIVE : KILL]} of={of} />;
 }

@@ -106,7 +106,7 @@ def test_a_version_is_uploaded_compared_promoted_and_rolled_back(office, browser
     take(browser, "批准", 2, "看过模型说明")
     browser.see("已完成：批准")
     browser.check("models-card")
-    assert "实时评分" not in browser.text()
+    assert "回滚" not in browser.text(".actions")
     take(browser, "影子运行", 2, "先对比")
     browser.see("影子运行 100%")
     for key in residents[:20]:
@@ -117,11 +117,18 @@ def test_a_version_is_uploaded_compared_promoted_and_rolled_back(office, browser
 
     take(browser, "灰度发布", 2, "有意调高评分", 比例="25")
     browser.see("max_mean_difference", css="[role=dialog] [role=alert]")
-    assert versions(office)["2"]["state"] == "shadow"
+    assert versions(office)["2"]["state"] == "shadow" and "--force" not in browser.text()
     browser.check("models-gate", expected=["Models/Change"])
     browser.click("即使未达到门槛")
     browser.click("灰度发布")
     browser.see("灰度 25%")
+    browser.click("回滚")
+    browser.see("结束版本 2 的灰度（25%）。在用版本 1 不变")
+    browser.fill("理由", "灰度有误")
+    browser.check("models-rollback")
+    browser.click("回滚")
+    browser.gone("灰度 25%")
+    assert [versions(office)[it]["state"] for it in "12"] == ["active", "approved"]
     browser.click("正式启用", "版本 2")
     browser.fill("理由", "灰度正常")
     browser.click("即使未达到门槛")
@@ -149,6 +156,7 @@ def test_a_version_is_uploaded_compared_promoted_and_rolled_back(office, browser
         ("approve", "看过模型说明", False),
         ("shadow", "先对比", False),
         ("canary", "有意调高评分", True),
+        ("canary", "灰度有误", False),
         ("activate", "灰度正常", True),
         ("rollback", "误报太多", False),
         ("kill", "等待核查", False),
@@ -170,6 +178,9 @@ def test_drift_calibration_and_groups_are_charts_with_tables(office, browser, re
     browser.click("深色")
     browser.script("document.querySelector('main').scrollTo(0, 1e4)")
     browser.check("models-groups-dark")
+    browser.click("实际结果")
+    browser.see(f"调用方已报送 {len(residents)} 条实际结果")
+    browser.check("models-outcomes-dark")
 
 
 def test_live_scores_catch_up_after_an_interruption(office, browser, residents, request):
@@ -192,6 +203,12 @@ def test_live_scores_catch_up_after_an_interruption(office, browser, residents, 
         network.is_up = True
         browser.see("Receiving", residents[-2])
         assert browser.text("[aria-label='The latest scores']").count(residents[-1]) == 1
+    browser.sign_in(office, "model.officer", "model_officer", language="en", at=f"/models/{MODEL}/1/live")
+    browser.see("Receiving")
+    rescore(residents[-3], "1923-01")
+    browser.see("High", css="[aria-label='The latest scores']")
+    assert residents[-3] not in browser.text()
+    browser.check("models-live-officer-en")
 
 
 def test_a_bare_model_is_uploaded_and_a_shipped_card_is_read_on_a_telephone(office, browser, tmp_path):

@@ -52,7 +52,9 @@ def test_what_is_there(http):
     for path in ("/v2/models/fall_risk", "/v2/models/fall_risk/versions/2"):
         status, model = shown(http, path)
         assert status == 200 and model["name"] == "fall_risk" and "2" in model["versions"]
-        assert model["inputs"] == [{"name": "features", "datatype": "FP32", "shape": [-1, 16]}]
+        assert model["inputs"] == [{"name": "features", "datatype": "FP32", "shape": [-1, 16]},
+                                   {"name": "entity", "datatype": "BYTES", "shape": [-1, 1]},
+                                   {"name": "ability_level", "datatype": "FP32", "shape": [-1, 1]}]
         assert len(model["parameters"]["features"].split(",")) == 16
         assert model["parameters"]["entity_input"].startswith("entity BYTES")
     for path in ("/v2/models/nobodys", "/v2/models/nobodys/ready", "/v2/models/fall_risk/versions/99/ready"):
@@ -65,7 +67,7 @@ def test_the_configuration_is_that_of_grpc(client, http: str) -> None:
     for path in ("/v2/models/fall_risk/config", "/v2/models/fall_risk/versions/4/config"):
         status, config = shown(http, path)
         assert status == 200 and config["max_batch_size"] == want["max_batch_size"] > 0
-        assert config["input"] == [{"name": "features", "data_type": "TYPE_FP32", "dims": [16]}]
+        assert config["input"][0] == {"name": "features", "data_type": "TYPE_FP32", "dims": [16], "optional": True}
         for name in ("features", "model_sha256"):
             assert config["parameters"][name] == want["parameters"][name]
         assert config["version_policy"] == {"all": {}} and config["backend"] == "hearth"

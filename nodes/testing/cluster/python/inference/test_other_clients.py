@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 from conftest import REPOSITORY
 from external_clients import WITHIN_S, ask
+from small_models import weighted_sum
 from tensors import golden
 
 PERF_ANALYZER = REPOSITORY / ".native/perf_analyzer"
@@ -32,7 +33,7 @@ def test_mlserver_stubs(cluster, client, fixtures, zoo, residents):
                       client_timeout=30)
     said = ask("mlserver_stubs.py", cluster.grpc[0], rows[:9], residents[0], own_model="mlservers_own")
     assert said["live"] and said["ready"] and said["model_ready"] and said["server"] == "hearth"
-    assert said["inputs"] == [["features", "FP32", [-1, 16]]]
+    assert said["inputs"][:2] == [["features", "FP32", [-1, 16]], ["entity", "BYTES", [-1, 1]]]
     assert said["typed"]["id"] == "typed" and said["typed"]["version"] == "4"
     np.testing.assert_allclose(said["typed"]["score"], expected[:9], rtol=0, atol=1e-6)
     assert said["entity"]["outputs"][:2] == ["score", "band"] and "log_index" in said["entity"]["parameters"]
@@ -49,16 +50,22 @@ def test_mlserver_stubs(cluster, client, fixtures, zoo, residents):
     ["-b", "1", "--concurrency-range", "2", "--shared-memory", "system"],
     ["-b", "8", "--concurrency-range", "4", "--async", "--streaming", "--shared-memory", "system"],
 ], ids=["one row", "eight rows", "stream", "open loop", "shared memory", "shared memory in a stream"])
-def test_perf_analyzer(cluster, district, tmp_path, words):
+def test_perf_analyzer(cluster, client, district, tmp_path, words):
     program = PERF_ANALYZER / "bin/perf_analyzer"
     if not program.exists():
         pytest.skip("perf_analyzer is not there or does not start here: deploy/python/perf_analyzer says why")
     data = tmp_path / "rows.json"
     row = [float(n) for n in range(16)]
-    data.write_text(json.dumps({"data": [{"features": {"content": row, "shape": [16]}}]}), encoding="utf-8")
+    model, name = "fall_risk", "features"
+    if "--shared-memory" in words:
+        # There it takes no optional inputs, which a model with a view has.
+        model, name = f"sum_of_{words[1]}_rows", "x"
+        file = weighted_sum(tmp_path / "sum.onnx", row).read_bytes()
+        client.load_model(model, config="{}", files={"file:1/model.onnx": file}, client_timeout=30)
+    data.write_text(json.dumps({"data": [{name: {"content": row, "shape": [16]}}]}), encoding="utf-8")
     libraries = f"{PERF_ANALYZER / 'lib'}:{os.environ.get('LD_LIBRARY_PATH', '')}"
     ran = subprocess.run(
-        [program, "-m", "fall_risk", "-u", cluster.grpc[0], "-i", "grpc", "--input-data", data, *WINDOWS,
+        [program, "-m", model, "-u", cluster.grpc[0], "-i", "grpc", "--input-data", data, *WINDOWS,
          "--percentile", "99", *words],
         env=os.environ | {"LD_LIBRARY_PATH": libraries}, capture_output=True, text=True, timeout=WITHIN_S, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr

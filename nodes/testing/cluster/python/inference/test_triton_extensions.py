@@ -395,7 +395,7 @@ def test_statistics_say_where_the_time_went(client, zoo):
 def test_configuration_is_true(client):
     config = client.get_model_config("fall_risk", as_json=True)["config"]
     assert config["max_batch_size"] == 4096 and config["backend"] == "hearth" and config["platform"] == "onnxruntime_onnx"
-    assert config["input"] == [{"name": "features", "data_type": "TYPE_FP32", "dims": ["16"]}]
+    assert config["input"][0] == {"name": "features", "data_type": "TYPE_FP32", "dims": ["16"], "optional": True}
     assert {each["name"]: each["dims"] for each in config["output"]} == {"score": ["1"], "band": ["1"]}
     assert config["version_policy"] == {"all": {}} and config["instance_group"][0]["kind"] == "KIND_CPU"
     assert config["default_model_filename"] == "model.onnx" and len(config["parameters"]["model_sha256"]["string_value"]) == 64

@@ -42,7 +42,8 @@ def test_every_node_is_ready_for_the_shipped_models(cluster, model):
 def test_metadata(client, model, width):
     told = client.get_model_metadata(model, client_timeout=CALL_WITHIN_S)
     assert told.name == model and "2" in told.versions and told.platform
-    assert [(each.name, each.datatype, list(each.shape)) for each in told.inputs] == [("features", "FP32", [-1, width])]
+    assert [(each.name, each.datatype, list(each.shape)) for each in told.inputs][:2] == [
+        ("features", "FP32", [-1, width]), ("entity", "BYTES", [-1, 1])]
     assert {(each.name, each.datatype) for each in told.outputs} >= {("score", "FP32"), ("band", "BYTES")}
     assert client.get_model_metadata(model, as_json=True)["name"] == model
 
@@ -51,7 +52,8 @@ def test_metadata(client, model, width):
 def test_config_takes_batches(client, model, width):
     config = client.get_model_config(model, client_timeout=CALL_WITHIN_S).config
     assert config.name == model and config.max_batch_size >= 8
-    assert [(each.name, list(each.dims)) for each in config.input] == [("features", [width])]
+    assert [(each.name, list(each.dims)) for each in config.input][:2] == [("features", [width]), ("entity", [1])]
+    assert all(each.optional for each in config.input)
     assert [each.name for each in config.output][:2] == ["score", "band"]
     assert client.get_model_config(model, as_json=True)["config"]["max_batch_size"] >= 8
 

@@ -28,7 +28,7 @@ def answers(program, folder, district):
         assert loaded.returncode == 0, loaded.stderr
         until(lambda: count("score WHERE model = 'home_hazard'"), "the events are scored", 120)
         client = triton.InferenceServerClient(address)
-        (features,) = (it for it in client.get_model_metadata("fall_risk").inputs if it.datatype == "FP32")
+        features = client.get_model_metadata("fall_risk").inputs[0]
         dice, scores = numpy.random.default_rng(1), []
         for size in (1_024, 33, 1, 1):
             shape = (size, features.shape[1])

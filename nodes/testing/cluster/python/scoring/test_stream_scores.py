@@ -182,7 +182,7 @@ def test_filters_and_rights_narrow_a_subscription_until_its_token_ends(secure):
     assert [each.get("code") for each in north] == ["Unauthenticated"]
     seen = "SELECT people FROM access_log WHERE who = 'north-app' AND action = 'watch_scores'"
     assert "r8" in str(until(lambda: secure.sql(seen), "the subscription is in the access log", 20))
-    assert secure.get("/v1/scores/watch", service(secure, "no-names", "model_officer"))[0] == 403
+    assert secure.get("/v1/scores/watch?entity=w8", service(secure, "no-names", "model_officer"))[0] == 403
     local = secure.person("nora", f"data_scientist@{NORTH}")
     assert secure.sql("SELECT DISTINCT region FROM score", local) == [{"region": NORTH}]
     assert secure.sql("SELECT * FROM score WHERE entity = 'r0'") == []

@@ -87,12 +87,19 @@ fn versions(
         })
     };
     let tried = loaded(version)?;
+    if let Some(value) = tried.lacking_request(&[]) {
+        return Err(Status::failed_precondition(format!(
+            "model {name} {version} needs request value `{value}`, which the history does not have"
+        )));
+    }
     let active = registry
         .active(name)
         .filter(|it| it.version != *version)
         .map(|it| loaded(&it.version))
         .transpose()?;
-    let active = active.filter(|it| it.manifest().entity == tried.manifest().entity);
+    let active = active.filter(|it| {
+        it.manifest().entity == tried.manifest().entity && it.lacking_request(&[]).is_none()
+    });
     Ok(std::iter::once(tried).chain(active).collect())
 }
 
