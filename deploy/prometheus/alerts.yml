@@ -116,6 +116,13 @@ groups:
           summary: "{{ $labels.group }}: a node holds another state than most and answers nobody"
           description: "First run `hearth status`, which names it. Start it with `--rebuild`, and have its memory and disk tested."
 
+      - alert: HearthWarehouseDamaged
+        expr: hearth_warehouse_damaged > 0 or hearth_warehouse_damaged_copies > 0
+        labels: { severity: look }
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.instance }} has found a damaged block in its warehouse"
+          description: "First run `hearth doctor`, which says whether the file was rebuilt. Have the disk tested."
+
       - alert: HearthNodeBehind
         expr: hearth_committed_index - hearth_applied_index > 1000
         for: 1m

@@ -10,6 +10,9 @@ use super::{Operation, analyst::Analyst};
 
 /// How long a caller may wait for an index.
 const INDEX_WAIT_MAX: Duration = Duration::from_secs(10);
+/// Calls with this header see only the temporary tables that were sent with the same value.
+const SCOPE_HEADER: &str = "hearth-scope";
+const SCOPE_BYTES_MAX: usize = 64;
 const BEARER: &str = "bearer ";
 /// As much of a purpose as is written down.
 const PURPOSE_CHARS_MAX: usize = 200;
@@ -20,6 +23,8 @@ pub(super) struct Caller {
     pub(super) visitor: Visitor,
     /// What the caller's handles belong to: the token, or the name where there is none.
     pub(super) session: String,
+    /// What the caller's temporary tables belong to: the session, or the part of it that a header names.
+    pub(super) scope: String,
     /// What the caller says it is for.
     pub(super) purpose: String,
 }
@@ -48,7 +53,16 @@ impl Analyst {
         let session = token.map_or_else(|| format!("\u{1}{}", visitor.name), ToOwned::to_owned);
         let purpose = metadata.get(PURPOSE_HEADER).and_then(|purpose| purpose.to_str().ok());
         let purpose = purpose.unwrap_or_default().chars().take(PURPOSE_CHARS_MAX).collect();
-        Ok(Caller { visitor, session, purpose })
+        let scope = match metadata.get(SCOPE_HEADER).map(|header| header.to_str()) {
+            None => session.clone(),
+            Some(Ok(name)) if name.len() <= SCOPE_BYTES_MAX => format!("\u{2}{name}\u{2}{session}"),
+            Some(_) => {
+                return Err(Status::invalid_argument(format!(
+                    "header {SCOPE_HEADER} must be a text of at most {SCOPE_BYTES_MAX} bytes"
+                )));
+            }
+        };
+        Ok(Caller { visitor, session, scope, purpose })
     }
 
     /// The one place where rights are checked. SQL is a second way to what its caller could select anyway.

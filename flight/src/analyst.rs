@@ -104,7 +104,7 @@ impl Analyst {
     pub(super) async fn change(&self, caller: &Caller, change: &Change) -> Result<(), Error> {
         self.authorize(&caller.visitor, Operation::Save)?;
         if let Change::DropTemporary { name, if_there } = change {
-            return self.lists.drop(&caller.session, name, *if_there);
+            return self.lists.drop(&caller.scope, name, *if_there);
         }
         caller.visitor.sight.check_free_sql()?;
         let names = self.live.names().ok_or_else(|| Error::Invalid(NO_UPDATES.to_owned()))?;
@@ -123,8 +123,8 @@ impl Analyst {
 
     /// As [`Self::check`], of a text without names and open pivots.
     pub(super) async fn check_written(&self, caller: &Caller, sql: &str) -> Result<Checked, Error> {
-        let (sql, models) = expand_predict(sql, &|model| self.live.predictor(model))?;
-        let sql = self.lists.name_in(&caller.session, &sql);
+        let (sql, models) = expand_predict(sql, &|model, live| self.live.predictor(model, live))?;
+        let sql = self.lists.name_in(&caller.scope, &sql);
         let view = |name: &str| {
             let view = self.live.feature_view(name)?;
             let expiry = self.live.expiry(&view);
@@ -147,7 +147,7 @@ impl Analyst {
             }
             _ => {}
         }
-        Ok(checked?.with_models(models))
+        Ok(checked?.without_hidden_inputs()?.with_models(models))
     }
 
     /// The warehouse as a caller sees it.

@@ -2,14 +2,15 @@
 
 use arrow::{
     array::{Array, ArrayRef, AsArray, RecordBatch},
-    compute::{CastOptions, cast, cast_with_options},
+    compute::cast,
     datatypes::{
-        DataType, Decimal128Type, IntervalMonthDayNano, IntervalMonthDayNanoType, IntervalUnit,
-        Time64MicrosecondType, TimeUnit, UInt64Type,
+        DataType, Date32Type, Decimal128Type, Field, Float32Type, Float64Type, Int64Type,
+        IntervalMonthDayNano, IntervalMonthDayNanoType, Time64MicrosecondType,
+        TimestampMicrosecondType, UInt64Type,
     },
 };
-use schema::table::{Cell, ColumnType};
-use warehouse::{Error, Parameter, read_column};
+use schema::table::Cell;
+use warehouse::{Error, Parameter, exact};
 
 /// Each set of parameters is a run of the statement.
 pub(super) const PARAMETER_ROWS_MAX: usize = 1024;
@@ -17,78 +18,68 @@ const NULL: Parameter = Parameter::Cell(Cell::Null);
 
 /// The rows of a batch, one value for each parameter, by position.
 pub(super) fn parameter_rows(batch: &RecordBatch) -> Result<Vec<Vec<Parameter>>, Error> {
-    let columns = batch.columns().iter().map(values).collect::<Result<Vec<_>, _>>()?;
+    let read = |(at, (field, array)): (usize, (&Field, &ArrayRef))| {
+        exact::check_extension(field)
+            .and_then(|()| values(array))
+            .map_err(|why| Error::Query(format!("parameter {} cannot be read: {why}", at + 1)))
+    };
+    let fields = batch.schema_ref().fields().iter().map(|field| &**field);
+    let columns =
+        fields.zip(batch.columns()).enumerate().map(read).collect::<Result<Vec<_>, _>>()?;
     Ok((0..batch.num_rows())
         .map(|row| columns.iter().map(|column| column[row].clone()).collect())
         .collect())
 }
 
-fn values(array: &ArrayRef) -> Result<Vec<Parameter>, Error> {
-    let unreadable = |why: String| Error::Query(format!("a parameter cannot be read: {why}"));
-    let exactly = |kind: DataType| {
-        let options = CastOptions { safe: false, ..CastOptions::default() };
-        cast_with_options(array, &kind, &options).map_err(|error| unreadable(error.to_string()))
-    };
-    let kind = match array.data_type() {
-        DataType::Union(..) => return union_values(array),
-        DataType::Dictionary(_, value) => return values(&cast(array, value)?),
-        DataType::UInt64 => {
-            let number =
-                |it: u64| i64::try_from(it).map_or(Cell::Real(it as f64), Cell::Int).into();
-            return Ok(each(array.as_primitive::<UInt64Type>(), number));
+fn values(array: &ArrayRef) -> Result<Vec<Parameter>, String> {
+    let sent = exact::value_type(array.data_type());
+    if let Some(union) = array.as_union_opt() {
+        // Some clients wrap every value in a union of all types.
+        let value = |row| Ok(values(&union.value(row))?.pop().unwrap_or(NULL));
+        return (0..union.len()).map(value).collect();
+    }
+    if let Some(item) = exact::list_item(sent) {
+        let lists = cast(array, &DataType::LargeList(item.clone())).map_err(|it| it.to_string())?;
+        let list =
+            |it: Option<ArrayRef>| it.map_or(Ok(NULL), |it| values(&it).map(Parameter::List));
+        return lists.as_list::<i64>().iter().map(list).collect();
+    }
+    let array = exact::in_microseconds(&exact::to_sql(array)?)?;
+    Ok(match *array.data_type() {
+        DataType::Boolean => each(array.as_boolean(), |it| Cell::Bool(it).into()),
+        DataType::Int64 => each(array.as_primitive::<Int64Type>(), |it| Cell::Int(it).into()),
+        DataType::UInt64 => each(array.as_primitive::<UInt64Type>(), |it| number(it.into(), 20, 0)),
+        DataType::Decimal128(width, scale) => each(array.as_primitive::<Decimal128Type>(), |it| {
+            number(it, width, scale.unsigned_abs())
+        }),
+        DataType::Float32 => {
+            each(array.as_primitive::<Float32Type>(), |it| Cell::Real(it.into()).into())
         }
-        DataType::Binary
-        | DataType::LargeBinary
-        | DataType::BinaryView
-        | DataType::FixedSizeBinary(_) => {
-            let bytes = exactly(DataType::Binary)?;
-            return Ok(each(bytes.as_binary::<i32>(), |bytes| Parameter::Bytes(bytes.to_vec())));
+        DataType::Float64 => each(array.as_primitive::<Float64Type>(), |it| Cell::Real(it).into()),
+        DataType::Binary => each(array.as_binary::<i32>(), |it| Parameter::Bytes(it.to_vec())),
+        DataType::Date32 => each(array.as_primitive::<Date32Type>(), |it| Cell::Date(it).into()),
+        DataType::Timestamp(..) => {
+            let has_zone = matches!(sent, DataType::Timestamp(_, Some(_)));
+            let time = |us| if has_zone { Parameter::Instant(us) } else { Cell::Time(us).into() };
+            each(array.as_primitive::<TimestampMicrosecondType>(), time)
         }
-        DataType::Time32(_) | DataType::Time64(_) => {
-            let times = exactly(DataType::Time64(TimeUnit::Microsecond))?;
-            return Ok(each(times.as_primitive::<Time64MicrosecondType>(), Parameter::TimeOfDay));
+        DataType::Time64(_) => {
+            each(array.as_primitive::<Time64MicrosecondType>(), Parameter::TimeOfDay)
         }
-        DataType::Duration(_) | DataType::Interval(_) => {
-            let spans = exactly(DataType::Interval(IntervalUnit::MonthDayNano))?;
-            let span = |IntervalMonthDayNano { months, days, nanoseconds }| Parameter::Interval {
-                months,
-                days,
-                nanos: nanoseconds,
-            };
-            return Ok(each(spans.as_primitive::<IntervalMonthDayNanoType>(), span));
-        }
-        DataType::Timestamp(_, Some(_)) => {
-            let times = read_column(ColumnType::Time, array).map_err(unreadable)?.into_iter();
-            let instant = |it| if let Cell::Time(us) = it { Parameter::Instant(us) } else { NULL };
-            return Ok(times.map(instant).collect());
-        }
-        &(DataType::Decimal32(width, scale @ 1..)
-        | DataType::Decimal64(width, scale @ 1..)
-        | DataType::Decimal128(width, scale @ 1..)) => {
-            let numbers = exactly(DataType::Decimal128(width, scale))?;
-            let number = |digits| Parameter::Decimal { digits, width, scale: scale.unsigned_abs() };
-            return Ok(each(numbers.as_primitive::<Decimal128Type>(), number));
-        }
-        DataType::List(item) | DataType::LargeList(item) | DataType::FixedSizeList(item, _) => {
-            let lists = exactly(DataType::List(item.clone()))?;
-            let list =
-                |it: Option<ArrayRef>| it.map_or(Ok(NULL), |it| values(&it).map(Parameter::List));
-            return lists.as_list::<i32>().iter().map(list).collect();
-        }
-        DataType::Null | DataType::Utf8 | DataType::LargeUtf8 | DataType::Utf8View => {
-            ColumnType::Text
-        }
-        DataType::Boolean => ColumnType::Bool,
-        DataType::Date32 | DataType::Date64 => ColumnType::Date,
-        DataType::Timestamp(..) => ColumnType::Time,
-        DataType::Decimal128(_, 0) => ColumnType::Int,
-        kind if kind.is_integer() => ColumnType::Int,
-        kind if kind.is_numeric() => ColumnType::Real,
-        other => {
-            return Err(Error::Query(format!("a parameter cannot be {other}; send a plain value")));
-        }
-    };
-    Ok(read_column(kind, array).map_err(unreadable)?.into_iter().map(Parameter::from).collect())
+        DataType::Interval(_) => each(array.as_primitive::<IntervalMonthDayNanoType>(), |it| {
+            let IntervalMonthDayNano { months, days, nanoseconds } = it;
+            Parameter::Interval { months, days, nanos: nanoseconds }
+        }),
+        _ => each(array.as_string::<i32>(), |it| Cell::text(it).into()),
+    })
+}
+
+/// A whole number is a BIGINT where it fits one.
+fn number(digits: i128, width: u8, scale: u8) -> Parameter {
+    match i64::try_from(digits) {
+        Ok(whole) if scale == 0 => Cell::Int(whole).into(),
+        _ => Parameter::Decimal { digits, width, scale },
+    }
 }
 
 fn each<T>(
@@ -98,19 +89,13 @@ fn each<T>(
     column.into_iter().map(|cell| cell.map_or(NULL, &value)).collect()
 }
 
-/// Some clients wrap every value in a union of all types.
-fn union_values(array: &ArrayRef) -> Result<Vec<Parameter>, Error> {
-    let union = array.as_union();
-    (0..union.len()).map(|row| Ok(values(&union.value(row))?.pop().unwrap_or(NULL))).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
     use arrow::{
         array::{Int64Array, NullArray, StringArray, UInt64Array, UnionArray},
-        datatypes::{Field, Schema, UnionFields},
+        datatypes::{Schema, UnionFields},
     };
 
     use super::*;
@@ -137,10 +122,8 @@ mod tests {
             .collect();
         let batch = RecordBatch::try_new(Arc::new(Schema::new(fields)), columns).unwrap();
         let rows = parameter_rows(&batch).unwrap();
-        assert_eq!(
-            rows[0],
-            [Cell::text("x"), Cell::Null, Cell::Real(u64::MAX as f64)].map(Parameter::from)
-        );
+        let largest = Parameter::Decimal { digits: u64::MAX.into(), width: 20, scale: 0 };
+        assert_eq!(rows[0], [Cell::text("x").into(), NULL, largest]);
         assert_eq!(rows[1], [Cell::Int(7), Cell::Null, Cell::Null].map(Parameter::from));
     }
 }

@@ -10,9 +10,9 @@ use std::{
 };
 
 use arrow::{
-    array::RecordBatch,
-    compute::cast,
-    datatypes::{DataType, Field, Schema, SchemaRef, TimeUnit},
+    array::{ArrayRef, RecordBatch},
+    compute::concat,
+    datatypes::{DataType, Field, FieldRef, Schema},
 };
 use arrow_flight::{
     decode::FlightRecordBatchStream,
@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 use schema::sql::{identifier, literal};
 use tonic::Status;
 use warehouse::{
-    Error, List, hold,
+    Error, List, exact, hold,
     lexer::{Token, tokens},
 };
 
@@ -43,7 +43,7 @@ struct Held {
     used: Instant,
 }
 
-/// By session and name.
+/// By the caller's scope and name.
 #[derive(Debug, Default)]
 pub(super) struct Lists {
     held: Mutex<BTreeMap<(String, String), Held>>,
@@ -52,12 +52,12 @@ pub(super) struct Lists {
 impl Lists {
     pub(super) async fn take_in(
         &self,
-        session: &str,
+        scope: &str,
         command: &CommandStatementIngest,
         batches: &mut FlightRecordBatchStream,
     ) -> Result<i64, Status> {
         let name = name_of(&command.table)?;
-        let known = self.known(session, &name);
+        let known = self.known(scope, &name);
         let options = command.table_definition_options.unwrap_or_default();
         let mut list = match (known, options.if_exists(), options.if_not_exist()) {
             (Some(_), TableExistsOption::Fail, _) => {
@@ -74,17 +74,8 @@ impl Lists {
             _ => List { schema: Arc::new(Schema::empty()), batches: Vec::new() },
         };
         let before = rows_of(&list);
-        let mut is_first = list.batches.is_empty();
         while let Some(batch) = batches.try_next().await? {
-            let batch = plain(&batch)?;
-            if is_first {
-                list.schema = batch.schema();
-                is_first = false;
-            } else if list.schema != batch.schema() {
-                let text = format!("the rows of temporary table {name} have different columns");
-                return Err(Status::invalid_argument(text));
-            }
-            list.batches.push(batch);
+            list.batches.push(for_sql(&batch)?);
             if rows_of(&list) > ROWS_MAX || bytes_of(&list) > BYTES_MAX {
                 return Err(Error::TooMuch(format!(
                     "a temporary table may have {ROWS_MAX} rows and {BYTES_MAX} bytes"
@@ -92,34 +83,42 @@ impl Lists {
                 .into());
             }
         }
-        if is_first {
-            let schema = batches.schema().map(|schema| plain_schema(schema)).transpose()?;
-            list.schema = schema.unwrap_or(list.schema);
+        if let Some(schema) = batches.schema().filter(|_| list.batches.is_empty()) {
+            list.batches.push(for_sql(&RecordBatch::new_empty(Arc::clone(schema)))?);
+        }
+        // Nanoseconds stay only where a value has some, because fewer functions take them.
+        let coarser: Result<Vec<_>, _> =
+            list.batches.iter().map(|it| converted(it, exact::in_microseconds)).collect();
+        list.batches = coarser.unwrap_or(list.batches);
+        list.schema = list.batches.first().map_or(list.schema, RecordBatch::schema);
+        if list.batches.iter().any(|batch| batch.schema() != list.schema) {
+            let text = format!("the rows of temporary table {name} have different columns");
+            return Err(Status::invalid_argument(text));
         }
         let added = rows_of(&list) - before;
-        self.put(session, name, list)?;
+        self.put(scope, name, list)?;
         Ok(added as i64)
     }
 
-    pub(super) fn drop(&self, session: &str, name: &str, if_there: bool) -> Result<(), Error> {
-        let dropped = self.held.lock().remove(&(session.to_owned(), name.to_lowercase()));
+    pub(super) fn drop(&self, scope: &str, name: &str, if_there: bool) -> Result<(), Error> {
+        let dropped = self.held.lock().remove(&(scope.to_owned(), name.to_lowercase()));
         if dropped.is_none() && !if_there {
             return Err(Error::NotFound(format!("there is no temporary table {name:.64}")));
         }
         Ok(())
     }
 
-    fn known(&self, session: &str, name: &str) -> Option<Arc<List>> {
+    fn known(&self, scope: &str, name: &str) -> Option<Arc<List>> {
         let held = self.held.lock();
-        held.get(&(session.to_owned(), name.to_owned())).map(|held| Arc::clone(&held.list))
+        held.get(&(scope.to_owned(), name.to_owned())).map(|held| Arc::clone(&held.list))
     }
 
-    fn put(&self, session: &str, name: String, list: List) -> Result<(), Error> {
+    fn put(&self, scope: &str, name: String, list: List) -> Result<(), Error> {
         let now = Instant::now();
         let bytes = bytes_of(&list);
         let list = Arc::new(list);
         let handle = hold(&list);
-        let key = (session.to_owned(), name);
+        let key = (scope.to_owned(), name);
         let mut held = self.held.lock();
         held.retain(|_, each| now.duration_since(each.used) < IDLE_MAX);
         let others = held.iter().filter(|(other, _)| **other != key);
@@ -137,14 +136,14 @@ impl Lists {
     }
 
     /// The statement with those of the caller's lists that it names, as its first WITH.
-    pub(super) fn name_in<'a>(&self, session: &str, sql: &'a str) -> Cow<'a, str> {
+    pub(super) fn name_in<'a>(&self, scope: &str, sql: &'a str) -> Cow<'a, str> {
         let mut held = self.held.lock();
         if held.is_empty() {
             return Cow::Borrowed(sql);
         }
         let words = tokens(sql);
-        let from = (session.to_owned(), String::new());
-        let own = held.range_mut(from..).take_while(|((owner, _), _)| owner == session);
+        let from = (scope.to_owned(), String::new());
+        let own = held.range_mut(from..).take_while(|((owner, _), _)| owner == scope);
         let mut named = String::new();
         for ((_, name), list) in own {
             let quoted = identifier(name);
@@ -211,49 +210,47 @@ fn bytes_of(list: &List) -> usize {
     list.batches.iter().map(RecordBatch::get_array_memory_size).sum()
 }
 
-/// The types that every part of the way knows; times are in UTC.
-fn plain_type(kind: &DataType) -> Option<DataType> {
-    Some(match kind {
-        DataType::Null | DataType::Utf8 | DataType::LargeUtf8 | DataType::Utf8View => {
-            DataType::Utf8
-        }
-        DataType::Dictionary(_, value) => plain_type(value)?,
-        DataType::Boolean => DataType::Boolean,
-        DataType::Date32 | DataType::Date64 => DataType::Date32,
-        DataType::Timestamp(..) => DataType::Timestamp(TimeUnit::Microsecond, None),
-        DataType::Float32 => DataType::Float32,
-        DataType::Decimal128(_, 0..) => kind.clone(),
-        kind if kind.is_integer() => DataType::Int64,
-        kind if kind.is_numeric() => DataType::Float64,
-        _ => return None,
+/// The rows in SQL's types, with a mark on the times that came without a zone.
+fn for_sql(batch: &RecordBatch) -> Result<RecordBatch, Status> {
+    let marked = |field: &FieldRef| {
+        exact::check_extension(field).map_err(|why| unreadable(field, &why))?;
+        let is_naive = matches!(
+            exact::value_type(field.data_type()),
+            DataType::Timestamp(_, None) | DataType::Date32 | DataType::Date64
+        );
+        let marks = is_naive.then(|| (warehouse::ZONELESS_KEY.to_owned(), String::new()));
+        let plain = Field::new(field.name(), field.data_type().clone(), true);
+        Ok(plain.with_metadata(marks.into_iter().collect()))
+    };
+    let fields = batch.schema_ref().fields().iter().map(marked);
+    let schema = Schema::new(fields.collect::<Result<Vec<_>, Status>>()?);
+    // The columns of a message share one buffer, which each would hold and count. `concat` copies two arrays or more.
+    converted(&batch_of(schema, batch.columns().to_vec())?, |column| {
+        let column = exact::to_sql(column)?;
+        concat(&[column.as_ref(), column.slice(0, 0).as_ref()]).map_err(|error| error.to_string())
     })
 }
 
-fn plain_schema(schema: &Schema) -> Result<SchemaRef, Status> {
-    let field = |field: &Arc<Field>| {
-        let kind = plain_type(field.data_type()).ok_or_else(|| {
-            let (name, kind) = (field.name(), field.data_type());
-            Status::invalid_argument(format!(
-                "column {name} is of type {kind}; a temporary table holds texts, numbers, times, \
-                 dates and truths"
-            ))
-        })?;
-        let is_naive = matches!(field.data_type(), DataType::Timestamp(_, None) | DataType::Date32);
-        let marks = is_naive.then(|| (warehouse::ZONELESS_KEY.to_owned(), String::new()));
-        Ok(Field::new(field.name(), kind, true).with_metadata(marks.into_iter().collect()))
-    };
-    let fields = schema.fields().iter().map(field).collect::<Result<Vec<_>, Status>>()?;
-    Ok(Arc::new(Schema::new(fields)))
+fn converted(
+    batch: &RecordBatch,
+    convert: impl Fn(&ArrayRef) -> Result<ArrayRef, String>,
+) -> Result<RecordBatch, Status> {
+    let (mut fields, mut columns) = (Vec::new(), Vec::new());
+    for (field, column) in batch.schema_ref().fields().iter().zip(batch.columns()) {
+        let column = convert(column).map_err(|why| unreadable(field, &why))?;
+        fields.push(field.as_ref().clone().with_data_type(column.data_type().clone()));
+        columns.push(column);
+    }
+    batch_of(Schema::new(fields), columns)
 }
 
-fn plain(batch: &RecordBatch) -> Result<RecordBatch, Status> {
-    let schema = plain_schema(&batch.schema())?;
-    let columns = batch.columns().iter().zip(schema.fields());
-    let columns = columns
-        .map(|(column, field)| cast(column, field.data_type()))
-        .collect::<Result<Vec<_>, _>>()
-        .and_then(|columns| RecordBatch::try_new(Arc::clone(&schema), columns));
-    columns.map_err(|error| Status::invalid_argument(format!("a row cannot be read: {error}")))
+fn batch_of(schema: Schema, columns: Vec<ArrayRef>) -> Result<RecordBatch, Status> {
+    RecordBatch::try_new(Arc::new(schema), columns)
+        .map_err(|error| Status::invalid_argument(format!("a row cannot be read: {error}")))
+}
+
+fn unreadable(field: &Field, why: &str) -> Status {
+    Status::invalid_argument(format!("column {} of a temporary table: {why}", field.name()))
 }
 
 #[cfg(test)]
@@ -262,9 +259,9 @@ mod tests {
 
     fn lists() -> Lists {
         let lists = Lists::default();
-        for (session, name) in [("a", "people"), ("a", "more"), ("b", "people")] {
+        for (scope, name) in [("a", "people"), ("a", "more"), ("b", "people")] {
             let list = List { schema: Arc::new(Schema::empty()), batches: Vec::new() };
-            lists.put(session, name.to_owned(), list).unwrap();
+            lists.put(scope, name.to_owned(), list).unwrap();
         }
         lists
     }

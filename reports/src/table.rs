@@ -1,9 +1,10 @@
 //! A report as a table in SQL: its rows, with the values of its parameters written in.
 
-use schema::sql::identifier;
+use schema::sql::{constant, identifier};
+use schema::table::Cell;
 
-use crate::calendar::show_date;
 use crate::paging::ROWS;
+use crate::query::to_cell;
 use crate::source::put_parameters;
 use crate::{Error, Report, Value};
 use std::collections::BTreeMap;
@@ -14,23 +15,24 @@ pub(crate) fn select(
     given: &BTreeMap<String, String>,
     asked_us: i64,
 ) -> Result<String, Error> {
-    let literal = |at: usize| match &values[at] {
-        Value::Int(_) if report.parameters[at].name == ROWS && !given.contains_key(ROWS) => {
-            format!("({}::BIGINT)", u32::MAX)
-        }
-        Value::Int(value) => format!("({value}::BIGINT)"),
-        Value::Date(days) => format!("(DATE '{}')", show_date(*days)),
-        Value::Time(us) => format!("make_timestamp({us}::BIGINT)"),
-        Value::Text(text) => format!("({})", schema::sql::literal(text)),
-        // No kind of parameter has such values.
-        Value::Null | Value::Bool(_) | Value::Real(_) | Value::List(_) => "NULL".to_owned(),
-    };
+    let failed = |reason| Error::Definition { report: report.id.clone(), reason };
+    let mut constants = Vec::new();
+    for (parameter, value) in report.parameters.iter().zip(values) {
+        let is_unlimited = parameter.name == ROWS && !given.contains_key(ROWS);
+        let cell = match value {
+            Value::Int(_) if is_unlimited => Cell::Int(u32::MAX.into()),
+            other => to_cell(other),
+        };
+        let unwritable = || failed(format!("SQL cannot hold the value of {}", parameter.name));
+        constants.push(constant(&cell).ok_or_else(unwritable)?);
+    }
+    let literal = |at: usize| format!("({})", constants[at]);
     let rows = put_parameters(
         &crate::past::on_day_of(&report.rows_sql, asked_us),
         &report.parameters,
         literal,
     )
-    .map_err(|reason| Error::Definition { report: report.id.clone(), reason })?;
+    .map_err(failed)?;
     let columns: Vec<String> =
         report.columns.iter().map(|column| identifier(&column.name)).collect();
     Ok(format!("SELECT {} FROM (\n{rows}\n)", columns.join(", ")))

@@ -1,6 +1,6 @@
 //! Hidden is not absent: what a result owes to columns above its reader's class.
 //!
-//! A caller who names a hidden column gets NULL and a warning. A view, report or analysis that computes with one is
+//! A caller who selects a hidden column gets NULL and a warning. A statement, view or report that computes with one is
 //! refused, because its reader cannot see that the result is wrong.
 
 use std::collections::BTreeMap;
@@ -77,6 +77,13 @@ impl Dependencies {
         for usage in self.0.values_mut().filter(|usage| **usage == Usage::Computed) {
             *usage = Usage::ComputedBy(analysis.to_owned());
         }
+    }
+
+    /// Those that are filtered, joined, grouped, ordered or calculated with, and not merely selected.
+    pub(crate) fn computed(&self) -> Self {
+        let mut computed = self.clone();
+        computed.0.retain(|_, usage| *usage != Usage::Selected);
+        computed
     }
 
     pub fn names(&self) -> String {

@@ -11,7 +11,9 @@ use schema::Zone;
 use schema::table::{Cell, ColumnType};
 
 /// A microsecond is the finest time that is kept.
-const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);
+pub(crate) const TIME: DataType = DataType::Timestamp(TimeUnit::Microsecond, None);
+/// Up to here a double tells neighbouring whole numbers apart.
+const EXACT_INTEGERS: f64 = 9_007_199_254_740_992.0;
 
 /// The cells of a column, or why it cannot hold this kind.
 pub fn read_column(kind: ColumnType, array: &ArrayRef) -> Result<Vec<Cell>, String> {
@@ -69,7 +71,7 @@ pub fn at_place(kind: ColumnType, array: &ArrayRef, zone: &Zone) -> Result<Array
 }
 
 /// The array without dictionary or run-end encoding; a column without a type is all empty.
-fn plain(array: &ArrayRef) -> Result<ArrayRef, String> {
+pub(crate) fn plain(array: &ArrayRef) -> Result<ArrayRef, String> {
     match array.data_type() {
         DataType::Dictionary(_, value) => convert(array, value),
         DataType::RunEndEncoded(_, value) => convert(array, value.data_type()),
@@ -77,7 +79,7 @@ fn plain(array: &ArrayRef) -> Result<ArrayRef, String> {
     }
 }
 
-fn convert(array: &ArrayRef, to: &DataType) -> Result<ArrayRef, String> {
+pub(crate) fn convert(array: &ArrayRef, to: &DataType) -> Result<ArrayRef, String> {
     if array.data_type() == to {
         return Ok(Arc::clone(array));
     }
@@ -126,7 +128,8 @@ fn read_ints(array: &ArrayRef) -> Result<Vec<Cell>, String> {
 }
 
 fn has_no_fraction(kind: &DataType) -> bool {
-    matches!(kind, DataType::Decimal128(_, 0) | DataType::Decimal256(_, 0))
+    use DataType::{Decimal32, Decimal64, Decimal128, Decimal256};
+    matches!(kind, Decimal32(_, 0) | Decimal64(_, 0) | Decimal128(_, 0) | Decimal256(_, 0))
 }
 
 /// Data frames keep whole numbers with gaps as floats, the gap being a NaN.
@@ -135,7 +138,7 @@ fn read_whole_reals(array: &ArrayRef) -> Result<Vec<Cell>, String> {
     let whole = |each: Option<f64>| match each {
         None => Ok(Cell::Null),
         Some(value) if value.is_nan() => Ok(Cell::Null),
-        Some(value) if value.fract() == 0.0 && value.abs() <= 9_007_199_254_740_992.0 => {
+        Some(value) if value.fract() == 0.0 && value.abs() <= EXACT_INTEGERS => {
             Ok(Cell::Int(value as i64))
         }
         Some(value) => Err(format!("{value} is not a whole number")),
@@ -148,12 +151,23 @@ fn read_reals(array: &ArrayRef) -> Result<Vec<Cell>, String> {
     if !(kind.is_numeric() || kind == &DataType::Null || is_text(kind)) {
         return Err(refused(array, "numbers"));
     }
-    let array = convert(array, &DataType::Float64)?;
-    let real = |each: Option<f64>| match each {
-        Some(value) if !value.is_nan() => Cell::Real(value),
-        _ => Cell::Null,
+    // Arrow's own cast of a decimal does not give the nearest double.
+    let is_decimal = kind.is_numeric() && !kind.is_integer() && !kind.is_floating();
+    let source = if is_decimal { convert(array, &DataType::Utf8)? } else { Arc::clone(array) };
+    let numbers = convert(&source, &DataType::Float64)?;
+    let real = |(row, each): (usize, Option<f64>)| match each {
+        Some(value) if value.abs() >= EXACT_INTEGERS && (is_decimal || kind.is_integer()) => {
+            let sent = convert(&array.slice(row, 1), &DataType::Utf8)?;
+            let sent = sent.as_string::<i32>().value(0);
+            let is_same = sent.split('.').next() == Some(format!("{value:.0}").as_str());
+            is_same
+                .then_some(Cell::Real(value))
+                .ok_or_else(|| format!("{sent} has too many digits"))
+        }
+        Some(value) if !value.is_nan() => Ok(Cell::Real(value)),
+        _ => Ok(Cell::Null),
     };
-    Ok(array.as_primitive::<Float64Type>().iter().map(real).collect())
+    numbers.as_primitive::<Float64Type>().iter().enumerate().map(real).collect()
 }
 
 fn read_texts(array: &ArrayRef) -> Result<Vec<Cell>, String> {
@@ -381,6 +395,7 @@ mod tests {
     fn what_would_lose_something_is_refused() {
         refuse(ColumnType::Int, Float64Array::from(vec![1.5]), "1.5");
         refuse(ColumnType::Int, StringArray::from(vec!["x"]), "x");
+        refuse(ColumnType::Real, Int64Array::from(vec![(1 << 53) + 1]), "9007199254740993");
         refuse(ColumnType::Text, Float64Array::from(vec![1.0]), "text");
         refuse(ColumnType::Time, Int64Array::from(vec![1]), "a time");
         refuse(ColumnType::Texts, StringArray::from(vec!["a"]), "lists");

@@ -3,6 +3,7 @@
 
 pub mod cast;
 mod error;
+pub mod exact;
 mod file_error;
 pub mod rows;
 
@@ -11,6 +12,8 @@ pub use file_error::{FileError, FileFault};
 
 /// The key of every result's schema metadata that says which log index was read.
 pub const LOG_INDEX_KEY: &str = "hearth.log_index";
+/// The key of a result's schema metadata that lists, by position from 0, the timestamps that are local times.
+pub const LOCAL_TIMES_KEY: &str = "hearth.local_times";
 /// The header by which a caller demands that an index has been recorded before the answer.
 pub const MIN_LOG_INDEX_HEADER: &str = "hearth-min-log-index";
 /// The history that a log index belongs to; it changes with each restore.

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future, wait
 from contextlib import ExitStack, suppress
 from functools import partial
 from threading import Thread
 from typing import Any, Optional, TypeVar
+from uuid import uuid4
 
 from .cluster import LINEARIZABLE, PING_AFTER_S, Cluster, Refused, UnavailableError
 from .errors import HearthError, Library
 
 flightsql = Library("adbc_driver_flightsql.dbapi", "adbc-driver-flightsql pyarrow", "SQL")
+pa = Library("pyarrow", "pyarrow", "SQL")
 T = TypeVar("T")
 MESSAGE_BYTES_MAX = 256 << 20
+# A node takes messages of 64 MiB, which leaves room for rows of uneven size.
+BATCH_BYTES = 4 << 20
 
 
 class TooLargeError(Refused):
@@ -33,24 +37,28 @@ class Sql:
         # Where each node answers SQL. Nodes that are not listed are asked.
         self._ports = {node: each.strip() for node, each in zip(nodes, given)}
 
-    def query(self, statement: str, parameters: Sequence[Any] = (), tables: Optional[Mapping[str, Any]] = None) -> Any:
-        """Returns an Arrow table. `tables` are Arrow tables, which are temporary tables while it runs."""
+    def query(self, statement: str, parameters: Any = (), tables: Optional[Mapping[str, Any]] = None) -> Any:
+        """Returns an Arrow table. `parameters` are values or an Arrow batch; `tables` are Arrow tables.
+
+        Only this statement sees the tables."""
         def execute(cursor: Any) -> Any:
             with ExitStack() as uploaded:
                 for name, table in (tables or {}).items():
-                    cursor.adbc_ingest(name, table, mode="replace", temporary=True)
+                    cursor.adbc_ingest(name, _in_batches(table), mode="replace", temporary=True)
                     uploaded.callback(_drop, cursor, name)
-                cursor.execute(statement, tuple(parameters) or None)
+                cursor.execute(statement, parameters if len(parameters) else None)
                 return cursor.fetch_arrow_table()
 
-        return self.run(execute)
+        return self.run(execute, uuid4().hex if tables else None)
 
-    def run(self, work: Callable[[Any], T]) -> T:
-        """Calls `work` with an ADBC cursor, and again at another node if this one fails."""
+    def run(self, work: Callable[[Any], T], scope: Optional[str] = None) -> T:
+        """Calls `work` with an ADBC cursor, and again at another node if this one fails.
+
+        With a `scope`, it has temporary tables of its own."""
         def at(address: str, cursors: list[Any]) -> T:
             try:
                 with ExitStack() as opened:
-                    connection = flightsql.connect(address, db_kwargs=self._options(), autocommit=True)
+                    connection = flightsql.connect(address, db_kwargs=self._options(scope), autocommit=True)
                     opened.callback(_close, connection)
                     cursor = connection.cursor()
                     opened.callback(_close, cursor)
@@ -99,10 +107,12 @@ class Sql:
             self._ports[cluster.address] = port
         return f"{'grpc+tls' if cluster.login.authority else 'grpc'}://{self._ports[cluster.address]}"
 
-    def _options(self) -> dict[str, str]:
+    def _options(self, scope: Optional[str]) -> dict[str, str]:
         login = self._cluster.login
         options = {f"rpc.call_header.{LINEARIZABLE[0]}": LINEARIZABLE[1],
                    "client_option.with_max_msg_size": str(MESSAGE_BYTES_MAX)}
+        if scope:
+            options["rpc.call_header.hearth-scope"] = scope
         if login.authority:
             options["client_option.tls_root_certs"] = login.authority
         if login.token:
@@ -117,6 +127,13 @@ def _headers(error: Exception) -> dict[str, str]:
         return value.decode(errors="replace") if isinstance(value, bytes) else value
 
     return {text(key): text(value) for key, value in getattr(error, "details", None) or ()}
+
+
+def _in_batches(table: Any) -> Any:
+    """The driver sends a table's columns only with a batch, so an empty table has one without rows."""
+    rows = max(1, len(table) * BATCH_BYTES // max(table.nbytes, 1))
+    batches = table.to_batches(rows) if len(table) else [pa.RecordBatch.from_pylist([], table.schema)]
+    return pa.RecordBatchReader.from_batches(table.schema, batches)
 
 
 def _drop(cursor: Any, name: str) -> None:

@@ -60,6 +60,20 @@ impl Damage {
     }
 }
 
+/// Returns once the warehouse is known to be damaged and a peer can give its history back. A single node keeps the
+/// file, which has the only copy of all its other rows.
+pub(crate) async fn warehouse_to_rebuild(replica: &Replica) {
+    let damage = warehouse::scrub(replica.warehouse()).await;
+    tracing::error!(damage, "the warehouse's file is damaged; `hearth doctor` says what follows");
+    loop {
+        let status = replica.raft().status();
+        if status.members.len() > 1 && status.leader_id.is_some() {
+            return;
+        }
+        tokio::time::sleep(ASK_AGAIN).await;
+    }
+}
+
 /// Moves the damaged files aside and makes room for new ones. The node must not be running.
 pub(crate) async fn begin(config: &Config, damage: Damage) -> Result<(), RebuildError> {
     let dir = &config.node.dir;

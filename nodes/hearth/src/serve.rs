@@ -42,6 +42,7 @@ async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32
     if invites {
         tokio::spawn(invite(Arc::clone(&node)));
     }
+    let mut has_damage = false;
     let code = tokio::select! {
         why = node.replica.raft().failed() => {
             tracing::error!(why, "the consensus core died; the process ends so that it is started again");
@@ -51,11 +52,15 @@ async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32
         () = node.out_of_service(), if rebuilds => exit::DAMAGED,
         error = node.given_up() => {
             if rebuilds && matches!(error, NodeError::Lost(_)) {
-                let error = restart_to_rebuild(file);
+                let error = restart(file, true);
                 tracing::warn!(%error, "this process cannot restart itself");
             }
             let (said, code) = (error.to_string(), error.exit_code());
             return Err(Failure { said, code }.into());
+        }
+        () = Box::pin(rebuild::warehouse_to_rebuild(&node.replica)) => {
+            has_damage = true;
+            exit::DONE
         }
         () = told => exit::DONE,
         () = parent_gone() => exit::DONE,
@@ -66,14 +71,24 @@ async fn serve(file: &Path, rebuilds: bool, invites: bool) -> anyhow::Result<i32
         servers.stop().await;
         Arc::clone(&node).close().await;
     }
+    if has_damage {
+        rebuild::begin(node.config(), Damage::Warehouse).await?;
+        tracing::warn!(
+            "the damaged warehouse was moved aside; the node restarts to copy it from its peers"
+        );
+        let error = restart(file, rebuilds);
+        tracing::warn!(%error, "this process cannot restart itself");
+        return Ok(exit::DAMAGED);
+    }
     Ok(code)
 }
 
-/// Replaces this process by a new start, which finds the loss at once. Returns only if that fails.
-fn restart_to_rebuild(file: &Path) -> std::io::Error {
+/// Replaces this process by a new start, which finds what is lost at once. Returns only if that fails.
+fn restart(file: &Path, rebuilds: bool) -> std::io::Error {
+    let option = rebuilds.then_some("--rebuild");
     match std::env::current_exe() {
         Ok(program) => {
-            Command::new(program).args(["serve", "--rebuild", "--config"]).arg(file).exec()
+            Command::new(program).args(["serve", "--config"]).arg(file).args(option).exec()
         }
         Err(error) => error,
     }

@@ -1,7 +1,6 @@
 //! What the entry points need from the state to check an event, readable without the state's lock.
 
-use schema::samples::SamplesError;
-use schema::{EventError, EventRef, Kinds};
+use schema::{EventError, EventRef, Kind, Kinds, fixed};
 use state::{Level, State};
 
 /// Checks events against what the cluster accepts now.
@@ -12,6 +11,8 @@ pub struct EventCheck {
     pub is_new: bool,
     pub level: Level,
     pub(crate) is_city: bool,
+    /// The kinds of which the same request has readings that are not tiny.
+    coarse: Vec<Kind>,
 }
 
 impl EventCheck {
@@ -23,27 +24,37 @@ impl EventCheck {
             is_new,
             level: state.level(),
             is_city: false,
+            coarse: Vec::new(),
         }
     }
 
-    /// As [`EventRef::settle`]. During an upgrade samples are rejected one by one, so that they do not hold up the
-    /// other events of their request.
+    /// The check for the events of one request. Beside larger readings of its kind, a tiny one is merely close to zero.
+    #[must_use]
+    pub fn among(mut self, events: &[EventRef<'_>]) -> Self {
+        if events.iter().any(|event| fixed::is_too_fine(event.value)) {
+            let larger = events.iter().filter(|event| event.value.abs() >= fixed::FINE_MAX);
+            for kind in larger.filter_map(|event| self.kinds.find(event.kind)) {
+                if !self.coarse.contains(&kind) {
+                    self.coarse.push(kind);
+                }
+            }
+        }
+        self
+    }
+
+    /// As [`EventRef::settle`]. It also refuses the readings of a declared kind whose unit is too large for them.
     #[inline]
     pub fn settle(&self, event: &mut EventRef<'_>, now_us: i64) -> Result<(), EventError> {
         if self.is_city {
             return Err(EventError::AtCity);
         }
-        if event.samples.is_some() && !self.is_new && self.level < Level::STREAM_SCORING {
-            return Err(SamplesError::Upgrading.into());
+        let kind = event.settle(now_us, &self.kinds)?;
+        if matches!(kind, Kind::Declared(_))
+            && fixed::is_too_fine(event.value)
+            && !self.coarse.contains(&kind)
+        {
+            return Err(EventError::TooFine { got: event.value });
         }
-        if self.level < Level::INTEGRITY && event.has(schema::marks::CUMULATIVE) {
-            return Err(EventError::TotalsDuringUpgrade);
-        }
-        match event.settle(now_us, &self.kinds)? {
-            kind @ schema::Kind::Alarm(_) if self.level < Level::DEVICES => {
-                Err(EventError::KindDuringUpgrade(kind))
-            }
-            _ => Ok(()),
-        }
+        Ok(())
     }
 }

@@ -10,7 +10,7 @@ MESSAGES = [message for subject in CATALOGUE["subjects"].values() for message in
 ARGUMENT = r"\{[a-z*]*\}"
 # Where the code puts a text together from parts.
 JOINT = (r"^need |^approval | by $|simulated|this text|is left out|^ seconds|^ and |line $|(?<=same household)"
-         r"|^WeCom|(?<=in every line)|(?<= has )(?=only one )")
+         r"|^WeCom|(?<=^the statement)|(?<=in every line)|(?<= has )(?=only one )")
 
 
 def test_every_message_has_chinese():

@@ -2,6 +2,8 @@
 
 /// How many units make one.
 pub const MICROS: i64 = 1_000_000;
+/// From this size on, rounding to millionths changes no value by more than one per cent.
+pub const FINE_MAX: f64 = 5e-5;
 
 /// The value in millionths, or nothing for a value that has none (NaN, infinite, beyond ±9.2e12).
 ///
@@ -12,6 +14,14 @@ pub fn to_micros(value: f64) -> Option<i64> {
     let micros = (value * MICROS as f64).round_ties_even();
     // 2^63 is an f64, i64::MAX is not: the bound is open above.
     (micros >= i64::MIN as f64 && micros < -(i64::MIN as f64)).then_some(micros as i64)
+}
+
+/// Whether rounding to millionths changes a value by more than one per cent. Below 1e-13 lies only what floating-point
+/// arithmetic leaves of a zero.
+#[inline]
+pub fn is_too_fine(value: f64) -> bool {
+    (1e-13..FINE_MAX).contains(&value.abs())
+        && to_micros(value).is_some_and(|it| (from_micros(it) - value).abs() > value.abs() / 100.0)
 }
 
 /// The value of that many millionths.

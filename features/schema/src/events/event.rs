@@ -110,6 +110,10 @@ pub enum EventError {
     #[error("value {got} is out of range: send one between -1e9 and 1e9, or a larger unit")]
     Range { got: f64 },
     #[error(
+        "value {got:e} is too fine: features and rules count in millionths, so use a smaller unit"
+    )]
+    TooFine { got: f64 },
+    #[error(
         "event_time_us {got} is before 1990: send Unix time in microseconds, not seconds or milliseconds"
     )]
     TooOld { got: i64 },
@@ -121,12 +125,6 @@ pub enum EventError {
     Attributes { got: usize },
     #[error("the attributes have {got} bytes together: send at most {ATTRIBUTES_BYTES_MAX}")]
     AttributesLong { got: usize },
-    #[error(
-        "running totals are accepted once the upgrade is finished: `hearth cluster finish-upgrade`"
-    )]
-    TotalsDuringUpgrade,
-    #[error("{0} is accepted once the upgrade is finished: `hearth cluster finish-upgrade`")]
-    KindDuringUpgrade(Kind),
     #[error("this cluster is a city, where nobody answers an alarm: send events to the district")]
     AtCity,
 }

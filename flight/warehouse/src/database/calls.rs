@@ -100,6 +100,8 @@ calls! {
     pub fn checkpoint() -> bool;
     pub fn compact_tables() -> ();
     pub fn release_free_blocks() -> bool;
+    pub(super) fn mismatched_blocks(first: u64) -> Option<Vec<u64>>;
+    pub(super) fn find_damage(suspects: &[u64]) -> Option<String>;
     pub fn count_expired(sweeps: &[Sweep]) -> Vec<Expired> => pool;
 
     pub fn subject(key: &str, erased: &[Stay]) -> Subject => pool;

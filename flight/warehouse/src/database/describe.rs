@@ -168,9 +168,10 @@ fn arrow_type(kind: &str) -> DataType {
         "BLOB" => DataType::Binary,
         "DATE" => DataType::Date32,
         "TIME" => DataType::Time64(TimeUnit::Microsecond),
-        "TIMESTAMP" => DataType::Timestamp(TimeUnit::Microsecond, None),
+        // Arrow's JDBC driver writes milliseconds, whatever unit is declared.
+        "TIMESTAMP" => DataType::Timestamp(TimeUnit::Millisecond, None),
         "TIMESTAMP WITH TIME ZONE" => {
-            DataType::Timestamp(TimeUnit::Microsecond, Some("UTC".into()))
+            DataType::Timestamp(TimeUnit::Millisecond, Some("UTC".into()))
         }
         _ => DataType::Utf8,
     }

@@ -38,6 +38,7 @@ pub struct Warehouse {
     /// Held during a change, so that cached results see one at a time.
     pub(super) writing: Mutex<()>,
     pub(super) city: OnceLock<Arc<City>>,
+    pub(super) damage: OnceLock<String>,
     notes: Mutex<VecDeque<Vec<Cell>>>,
     removals: AtomicU64,
 }
@@ -70,6 +71,7 @@ impl Warehouse {
             store: Arc::new(store),
             writing: Mutex::default(),
             city: OnceLock::new(),
+            damage: OnceLock::new(),
             notes: Mutex::default(),
             removals: AtomicU64::new(0),
         }
@@ -87,6 +89,19 @@ impl Warehouse {
     /// How often the child process has ended, and why it last did.
     pub fn restarts(&self) -> Restarts {
         self.store.supervisor().map(|child| child.restarts()).unwrap_or_default()
+    }
+
+    /// What [`crate::scrub`] has found wrong with the file.
+    pub fn damage(&self) -> Option<&str> {
+        self.damage.get().map(String::as_str)
+    }
+
+    /// How many damaged files of this warehouse were moved aside and are still there.
+    pub fn damaged_copies(&self) -> u64 {
+        let prefix = format!("{}.damaged-", super::WAREHOUSE_FILE);
+        let beside = self.file().parent().and_then(|folder| folder.read_dir().ok());
+        let names = beside.into_iter().flatten().flatten().map(|entry| entry.file_name());
+        names.filter(|name| name.to_string_lossy().starts_with(&prefix)).count() as u64
     }
 
     pub fn file(&self) -> &Path {

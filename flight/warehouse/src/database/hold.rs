@@ -38,11 +38,11 @@ impl Hold {
         }
     }
 
-    /// Writes to the file past DuckDB.
-    pub(super) fn with_file(&self, work: impl FnOnce(&File) -> io::Result<()>) -> io::Result<()> {
+    /// Reads or writes the file past DuckDB.
+    pub(super) fn with_file<T>(&self, work: impl FnOnce(&File) -> io::Result<T>) -> io::Result<T> {
         let mut opened = self.opened.lock();
-        let file =
-            opened.take().map_or_else(|| File::options().write(true).open(&self.file), Ok)?;
+        let open = || File::options().read(true).write(true).open(&self.file);
+        let file = opened.take().map_or_else(open, Ok)?;
         work(opened.insert(file))
     }
 }

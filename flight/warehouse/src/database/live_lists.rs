@@ -6,7 +6,10 @@ use std::{
     sync::Arc,
 };
 
-use arrow::{array::RecordBatch, datatypes::SchemaRef};
+use arrow::{
+    array::{Array as _, RecordBatch},
+    datatypes::{DataType, SchemaRef},
+};
 use duckdb::{
     Connection,
     core::{DataChunkHandle, LogicalTypeId},
@@ -108,7 +111,7 @@ impl TableFunction for ListTable {
         while let Some(batch) = list.batches.get(scan.batch) {
             let rows = CHUNK_ROWS.min(batch.num_rows() - scan.row);
             if rows > 0 {
-                record_batch_to_duckdb_data_chunk(&batch.slice(scan.row, rows), output)?;
+                write(&batch.slice(scan.row, rows), output)?;
                 scan.row += rows;
                 return Ok(());
             }
@@ -117,4 +120,18 @@ impl TableFunction for ListTable {
         output.set_len(0);
         Ok(())
     }
+}
+
+/// DuckDB's driver writes a NULL interval as one of no length.
+fn write(batch: &RecordBatch, output: &mut DataChunkHandle) -> Result<(), Failure> {
+    record_batch_to_duckdb_data_chunk(batch, output)?;
+    for (at, column) in batch.columns().iter().enumerate() {
+        if matches!(column.data_type(), DataType::Interval(_)) {
+            let mut vector = output.flat_vector(at);
+            (0..column.len())
+                .filter(|row| column.is_null(*row))
+                .for_each(|row| vector.set_null(row));
+        }
+    }
+    Ok(())
 }

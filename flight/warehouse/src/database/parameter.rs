@@ -1,8 +1,8 @@
 //! What a statement is run with.
 
-use arrow::temporal_conversions::{date32_to_datetime, timestamp_us_to_datetime};
+use arrow::temporal_conversions::time64us_to_time;
 use duckdb::types::{Decimal, TimeUnit, Value};
-use schema::sql::literal;
+use schema::sql::constant;
 use schema::table::Cell;
 use serde::{Deserialize, Serialize};
 
@@ -50,36 +50,28 @@ impl Parameter {
 
     /// The value as an expression that DuckDB and DataFusion read alike.
     pub(crate) fn literal(&self) -> Result<String, Error> {
-        let typed = |text: String, kind: &str| Some(format!("CAST('{text}' AS {kind})"));
-        let written = match self.bound()? {
-            Value::Null => Some("NULL".to_owned()),
-            Value::Boolean(value) => Some(value.to_string()),
-            Value::BigInt(value) => Some(format!("CAST({value} AS BIGINT)")),
-            Value::Double(value) => typed(format!("{value:?}"), "DOUBLE"),
-            Value::Decimal(it) => {
-                typed(it.to_string(), &format!("DECIMAL({}, {})", it.width(), it.scale()))
-            }
-            Value::Text(value) => (!value.contains('\0')).then(|| literal(&value)),
-            Value::Timestamp(_, us) => {
-                timestamp_us_to_datetime(us).and_then(|it| typed(it.to_string(), "TIMESTAMP(6)"))
-            }
-            Value::Date32(days) => {
-                date32_to_datetime(days).and_then(|it| typed(it.date().to_string(), "DATE"))
-            }
-            Value::Time64(_, us) => {
-                timestamp_us_to_datetime(us).and_then(|it| typed(it.time().to_string(), "TIME"))
-            }
-            Value::Interval { months, days, nanos } => typed(
+        let typed = |text: String, kind: &str| format!("CAST('{text}' AS {kind})");
+        let written = match self {
+            Self::Cell(cell) => constant(cell),
+            Self::Instant(us) => constant(&Cell::Time(*us)),
+            Self::Decimal { digits, width, scale } => Decimal::new(*width, *scale, *digits)
+                .ok()
+                .map(|it| typed(it.to_string(), &format!("DECIMAL({width}, {scale})"))),
+            Self::TimeOfDay(us) => time64us_to_time(*us).map(|it| typed(it.to_string(), "TIME")),
+            Self::Interval { months, days, nanos } => Some(typed(
                 format!("{months} months {days} days {} microseconds", nanos / 1000),
                 "INTERVAL",
-            ),
-            _ => None,
+            )),
+            Self::List(items) => {
+                let items = items.iter().map(Self::literal).collect::<Result<Vec<_>, _>>()?;
+                Some(format!("[{}]", items.join(", ")))
+            }
+            Self::Bytes(_) => None,
         };
         written.ok_or_else(|| {
-            Error::Query(
-                "the engine takes no parameter with bytes, a NUL or a time beyond the calendar"
-                    .to_owned(),
-            )
+            let text =
+                "this statement takes no parameter with bytes, a NUL or a time beyond the calendar";
+            Error::Query(text.to_owned())
         })
     }
 

@@ -31,14 +31,11 @@ use super::{
     open::{Database, one_line},
     pool::Pool,
     retention,
-    scoped::{Scope, Scoped, Touched, scope, touched, trace, tree_of},
+    scoped::{Scope, Scoped, Touched, local_times, scope, touched, trace, tree_of},
     shown::{renamed, shown_batch, shown_schema, with_log_index},
     wire,
 };
-use crate::{
-    Error, Lineage, WARNING_KEY,
-    point_in_time::{of_the_list, zone_warning},
-};
+use crate::{Error, LOCAL_TIMES_KEY, Lineage, WARNING_KEY, point_in_time::of_the_list};
 
 /// DuckDB gives 2,048 rows at a time; a message should be worth its journey.
 const BATCH_ROWS: usize = 64 * 1024;
@@ -205,7 +202,9 @@ impl Run<'_> {
             let own = execute(&mut statement, params, checked.runs())?;
             let schema = first.get_or_insert_with(|| {
                 let mut schema = with_log_index(&renamed(own, &names), log_index);
-                Arc::make_mut(&mut schema).metadata.extend(self.warnings(checked));
+                let local = self.local_times(checked, &schema);
+                let notes = self.warnings(checked).into_iter().chain(local);
+                Arc::make_mut(&mut schema).metadata.extend(notes);
                 schema
             });
             let schema = Arc::clone(schema);
@@ -259,6 +258,13 @@ impl Run<'_> {
         Ok(())
     }
 
+    /// The metadata that lists a result's local times. What is no SELECT, such as EXPLAIN, has none.
+    fn local_times(&self, checked: &Checked, schema: &SchemaRef) -> Option<(String, String)> {
+        let found = local_times(self.pool, checked.runs(), schema).ok()?;
+        let positions: Vec<String> = found.iter().map(usize::to_string).collect();
+        (!found.is_empty()).then(|| (LOCAL_TIMES_KEY.to_owned(), positions.join(",")))
+    }
+
     /// The metadata that says why a result may be incomplete, and the units of its amounts.
     fn warnings(&self, checked: &Checked) -> BTreeMap<String, String> {
         let is_past = checked.scoped().is_some_and(Scoped::is_past);
@@ -266,8 +272,6 @@ impl Run<'_> {
             checked.scoped().into_iter().flat_map(Scoped::feature_texts).chain([checked.sql()]);
         let expired = retention::warnings(&self.pool.cutoffs(), texts, is_past).into_iter();
         let expired = expired.map(|(_, [text, _])| (WARNING_KEY, text));
-        let zone = zone_warning(checked.runs()).or_else(|| zone_warning(checked.sql()));
-        let expired = expired.chain(zone.map(|text| (WARNING_KEY, text)));
         let (mut all, more) = (BTreeMap::new(), expired.chain(crate::units::of(checked.runs())));
         let world = self.pool.world();
         for (key, text) in

@@ -12,7 +12,7 @@ use super::open::{Database, one_line};
 use crate::{CATALOG, Error};
 
 /// The three headers before the first block.
-const HEADER_BYTES: u64 = 3 * 4096;
+pub(super) const HEADER_BYTES: u64 = 3 * 4096;
 /// A table is rewritten once one of so many of its stored rows is deleted.
 const SPARSE: u64 = 5;
 
@@ -100,23 +100,27 @@ fn free_blocks(connection: &Connection) -> duckdb::Result<Option<(u64, Vec<u64>)
     let sql = "SELECT block_size, total_blocks, used_blocks FROM pragma_database_size() WHERE database_name = ?";
     let (size, total, in_use): (u64, u64, u64) =
         connection.query_row(sql, [CATALOG], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?;
+    let used = used_blocks(connection)?;
+    let free = (0..total).filter(|block| !used.contains(block));
+    Ok((used.range(..total).count() as u64 == in_use).then(|| (size, free.collect())))
+}
+
+/// The blocks of all tables and of the metadata.
+pub(super) fn used_blocks(connection: &Connection) -> duckdb::Result<BTreeSet<u64>> {
     let of_table = |table: &String| {
         let info = format!("pragma_storage_info({})", literal(table));
         format!("SELECT unnest(list_append(additional_block_ids, block_id)) FROM {info}")
     };
     let mut lists: Vec<String> = tables(connection)?.iter().map(of_table).collect();
     lists.push(format!("SELECT block_id FROM pragma_metadata_info('{CATALOG}')"));
-    let mut used = BTreeSet::<u64>::new();
+    let mut used = BTreeSet::new();
     for list in lists {
-        let sql = format!(
-            "SELECT DISTINCT id FROM ({list}) AS blocks(id) WHERE id >= 0 AND id < {total}"
-        );
+        let sql = format!("SELECT DISTINCT id FROM ({list}) AS blocks(id) WHERE id >= 0");
         for block in connection.prepare(&sql)?.query_map([], |row| row.get(0))? {
             used.insert(block?);
         }
     }
-    let free = (0..total).filter(|block| !used.contains(block));
-    Ok((used.len() as u64 == in_use).then(|| (size, free.collect())))
+    Ok(used)
 }
 
 #[cfg(all(test, target_os = "linux"))]

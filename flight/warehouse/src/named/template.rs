@@ -5,7 +5,6 @@
 use super::{arguments, calls, edited};
 use crate::database::lexer::{Token, tokens, trimmed};
 use crate::{Error, Parameter, moment_of};
-use schema::sql::literal;
 use schema::table::Cell;
 
 /// Each set of parameters adds a copy of the statement.
@@ -93,7 +92,9 @@ impl Template {
         let arguments = bound_arguments(&words);
         let edit = |word: &Token<'_>| {
             let value = values.get(word.parameter()?.parse::<usize>().ok()?.checked_sub(1)?)?;
-            let written = constant(value).map(|sql| match value {
+            let written = value.literal().map(|sql| match value {
+                // Like a bound one, it fits an argument of any integer type.
+                Parameter::Cell(Cell::Int(number)) => format!("({number})"),
                 // Behind IN a list in brackets would be one item.
                 Parameter::List(_) => sql,
                 // An argument takes the local day of an instant.
@@ -117,31 +118,4 @@ fn bound_arguments(words: &[Token<'_>]) -> Vec<std::ops::Range<usize>> {
         .filter(|value| value.iter().any(|word| word.parameter().is_some()))
         .filter_map(|value| Some(value.first()?.start..value.last()?.end()))
         .collect()
-}
-
-fn constant(value: &Parameter) -> Result<String, Error> {
-    Ok(match value {
-        Parameter::Cell(Cell::Null) => "NULL".to_owned(),
-        Parameter::Cell(Cell::Bool(value)) => value.to_string(),
-        Parameter::Cell(Cell::Int(value)) => value.to_string(),
-        Parameter::Cell(Cell::Real(value)) => format!("'{value}'::DOUBLE"),
-        Parameter::Cell(Cell::Text(text)) => literal(text),
-        Parameter::Cell(Cell::Time(us)) | Parameter::Instant(us) => {
-            format!("make_timestamp({us}::BIGINT)")
-        }
-        Parameter::Decimal { .. } => value.literal()?,
-        Parameter::List(items) => {
-            format!("[{}]", items.iter().map(constant).collect::<Result<Vec<_>, _>>()?.join(", "))
-        }
-        Parameter::Cell(Cell::Date(days)) => format!("DATE '1970-01-01' + ({days})"),
-        Parameter::TimeOfDay(us) => format!("TIME '00:00:00' + to_microseconds({us})"),
-        Parameter::Interval { months, days, nanos } => {
-            format!("INTERVAL '{months} months {days} days {} microseconds'", nanos / 1_000)
-        }
-        Parameter::Bytes(_) | Parameter::Cell(_) => {
-            return Err(Error::Query(
-                "a statement with bound arguments or lists takes no bytes; pass text".to_owned(),
-            ));
-        }
-    })
 }

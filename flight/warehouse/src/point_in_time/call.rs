@@ -7,7 +7,7 @@ use features::FeatureView;
 
 use super::{
     Expiry, Give, Options, Question, features_sql,
-    options::{ZONELESS, has_zoneless_time},
+    options::has_zoneless_time,
     worked::{DEPTH_MAX, Worked},
 };
 use crate::{
@@ -21,6 +21,8 @@ const NAME: &str = "features_at";
 pub(crate) const CALLS_MAX: usize = 8;
 const USAGE: &str = "write features_at('view', list), features_at('view', (SELECT key, time FROM ...)), \
      and behind it known_at := TIME, zone := 'local', expired := 'keep' or provenance := true";
+const ZONELESS: &str = "features_at: a time without a zone may be local time or UTC; give it a zone, \
+     or add zone := 'local' or zone := 'UTC'";
 
 /// One call as it is written.
 pub(super) struct Call<'a> {
@@ -30,8 +32,6 @@ pub(super) struct Call<'a> {
     pub(super) known_at: Option<&'a str>,
     pub(super) give: Give,
     pub(super) options: Options,
-    /// The caller has brought a time without a zone, and has not said what it means.
-    is_zoneless: bool,
     /// Where it stands, with the schema before it.
     pub(super) place: Range<usize>,
 }
@@ -68,8 +68,7 @@ pub(super) fn each_replaced<'a>(
         };
         let call = read(&sql, &words, at, view)?;
         let written = written(&sql, &call)?;
-        let mark = if call.is_zoneless { ZONELESS } else { "" };
-        let next = format!("{}{mark}{written}{}", &sql[..call.place.start], &sql[call.place.end..]);
+        let next = format!("{}{written}{}", &sql[..call.place.start], &sql[call.place.end..]);
         drop(call);
         sql = Cow::Owned(next);
     }
@@ -114,13 +113,15 @@ fn read<'a>(
             _ => return Err(wrong("an option is not known")),
         }
     }
+    if is_local.is_none() && has_zoneless_time(sql, list) {
+        return Err(Error::Query(ZONELESS.to_owned()));
+    }
     // With their status, expired values can be told from others.
     if let Some(keeps) = keeps_expired.or((give == Give::Provenance).then_some(true)) {
         expiry = vec![(!keeps).then_some(i64::MAX); view.features().len()];
     }
     Ok(Call {
         view,
-        is_zoneless: is_local.is_none() && has_zoneless_time(sql, list),
         list: table(list),
         known_at,
         give,
@@ -231,6 +232,7 @@ mod tests {
             ("FROM features_at(fall_risk, l)", "quotation marks"),
             ("FROM features_at('none', l)", "no view none"),
             ("FROM features_at('fall_risk', l, m)", "one each"),
+            ("FROM features_at('fall_risk', (SELECT 'a', DATE '2026-01-01'))", "without a zone"),
             ("FROM features_at('fall_risk', l, as_of := 3)", "not known"),
         ] {
             let said = expanded(sql).unwrap_err();

@@ -1,7 +1,11 @@
 //! How `features_at` reads times without a zone, and what it does with expired values.
 
-use crate::database::lexer::{string_value, tokens};
+use arrow::datatypes::FieldRef;
+use schema::sql::identifier;
+
+use crate::database::lexer::{Token, string_value, tokens};
 use crate::database::live_lists;
+use crate::hidden::ANALYSIS_PREFIX;
 
 /// For each feature: `None` if a model gets an expired value. Otherwise it gets the default, also for a value that is
 /// older than so many microseconds. Features beyond the end count as `None`.
@@ -16,16 +20,8 @@ pub struct Options {
 
 /// In the metadata of a temporary table's column of times that were sent without a zone.
 pub const ZONELESS_KEY: &str = "hearth.zoneless";
-/// A comment in the SQL of a call whose caller may have meant local time.
-pub(super) const ZONELESS: &str = "/* features_at: no zone */";
 /// In the text of a time, whatever follows the time of day is a zone.
 const HAS_ZONE: &str = r":[\d.]+\s*[^\d.:\s]";
-
-pub(crate) fn zone_warning(sql: &str) -> Option<String> {
-    let warning = "features_at has read times without a zone as UTC, whereas a load reads them in the cluster's zone; \
-                   add zone := 'local' or zone := 'UTC'";
-    sql.contains(ZONELESS).then(|| warning.to_owned())
-}
 
 impl Options {
     /// A column of times of whatever type as one without a zone, in UTC. Only as text does every type keep its zone.
@@ -53,11 +49,40 @@ pub(super) fn has_zoneless_time(statement: &str, list: &str) -> bool {
         schema::calendar::Day::of_text(day).is_some()
             && time.chars().all(|it| it.is_ascii_digit() || " T:.".contains(it))
     };
+    let is_marked = |field: &FieldRef| field.metadata().contains_key(ZONELESS_KEY);
     let words = tokens(list);
+    if let [name] = &words[..]
+        && let Some(name) = name.name()
+        && let Some((_, rest)) =
+            statement.split_once(&format!("{} AS (FROM hearth_", identifier(&name)))
+        && let Some(table) = live_lists::read_by(&format!("hearth_{rest}")).first()
+    {
+        // Of a temporary table that is the whole list, only the second column is read as a time.
+        return table.schema.fields().get(1).is_some_and(is_marked);
+    }
     // A list that is only a name is defined elsewhere in the statement.
-    let words = if words.len() == 1 { tokens(statement) } else { words };
-    words.iter().filter_map(|it| string_value(it.text)).any(is_zoneless)
-        || (live_lists::read_by(statement).iter()).any(|list| {
-            list.schema.fields().iter().any(|it| it.metadata().contains_key(ZONELESS_KEY))
-        })
+    let mut words = without_analyses(&if words.len() == 1 { tokens(statement) } else { words });
+    words.retain(|word| !word.is_one_of(&["date", "timestamp"]));
+    // What a column is compared with is not a row's time.
+    let is_compared = |word: &Token<'_>| word.is_one_of(&["<", ">", "=", "between", "and"]);
+    let values = words.windows(2).filter(|pair| !is_compared(&pair[0]));
+    values.filter_map(|pair| string_value(pair[1].text)).any(is_zoneless)
+        || live_lists::read_by(statement).iter().any(|it| it.schema.fields().iter().any(is_marked))
+}
+
+/// The caller's own words, without the subqueries that reports were expanded to.
+fn without_analyses<'a>(words: &[Token<'a>]) -> Vec<Token<'a>> {
+    let (mut own, mut opened, mut last_closed) = (Vec::new(), Vec::new(), 0);
+    for word in words {
+        match word.text {
+            "(" => opened.push(own.len()),
+            ")" => last_closed = opened.pop().unwrap_or(0),
+            alias if alias.strip_prefix('"').is_some_and(|it| it.starts_with(ANALYSIS_PREFIX)) => {
+                own.truncate(last_closed);
+            }
+            _ => {}
+        }
+        own.push(*word);
+    }
+    own
 }

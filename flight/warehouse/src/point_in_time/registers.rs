@@ -267,7 +267,7 @@ fn years_since(cell: &str, kind: ColumnType) -> String {
             ),
         ),
         ColumnType::Date => {
-            let date = format!("(DATE '1970-01-01' + CAST({cell} AS INTEGER))");
+            let date = format!("make_date(CAST({cell} AS INTEGER))");
             parts(&date, cell)
         }
         _ => parts(&local(&format!("CAST({cell} AS BIGINT)")), cell),

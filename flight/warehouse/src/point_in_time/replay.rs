@@ -7,7 +7,7 @@ use arrow::{
     array::{AsArray as _, RecordBatch},
     datatypes::Int64Type,
 };
-use features::{FeatureView, Source, Window};
+use features::{Aggregate, FeatureView, Source, Window};
 use schema::derived::{CASE, CLAIM, CORRECTION, is_dated};
 use schema::{EntityKind, Kind, KindName, civil};
 
@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{Checked, Error, Warehouse};
 
-/// How far back a feature without a window looks.
+/// How far back the readings of a feature without a window come one by one. Earlier ones are summed up.
 const UNBOUNDED: Window = Window::D28;
 /// A packet of samples counts as so many readings in the size of a slice.
 const PACKET_WEIGHT: u32 = 40;
@@ -59,6 +59,11 @@ pub struct RecordedInputs {
     entity: EntityKind,
     /// How long before the period each kind is needed. `None` is every kind.
     pub kinds: BTreeMap<Option<KindName>, i64>,
+    /// The kinds of features without a window.
+    unbounded: BTreeSet<Option<KindName>>,
+    /// Whether such a feature counts readings, and whether one has a filter, which has to see each value.
+    counts_all: bool,
+    filters_all: bool,
     pub has_packets: bool,
     pub models: BTreeSet<String>,
     registers: Vec<&'static str>,
@@ -93,7 +98,13 @@ const SCORE_COLUMNS: &str = "epoch_us(ts), 1, entity, model, 0, entity_kind || '
 impl RecordedInputs {
     pub fn of(views: &[&FeatureView], from_us: i64) -> Option<Self> {
         let (mut kinds, mut has_packets) = (BTreeMap::new(), false);
+        let (mut unbounded, mut counts_all, mut filters_all) = (BTreeSet::new(), false, false);
         for feature in views.iter().flat_map(|view| view.definitions()) {
+            if let Source::Window { kind, window: None, aggregate, filter, .. } = &feature.source {
+                unbounded.insert(*kind);
+                counts_all |= *aggregate == Aggregate::Count;
+                filters_all |= filter.is_some();
+            }
             let (kind, reach_us) = match &feature.source {
                 Source::Window { kind, window, .. } => {
                     (*kind, from_us - window.unwrap_or(UNBOUNDED).start_us(from_us))
@@ -108,6 +119,9 @@ impl RecordedInputs {
             };
             kinds.entry(kind).and_modify(|it| *it = reach_us.max(*it)).or_insert(reach_us);
         }
+        // So the sum of the earlier readings ends where the first slice begins.
+        let longest_us = kinds.values().copied().max().unwrap_or(0);
+        kinds.extend(unbounded.iter().map(|kind| (*kind, longest_us)));
         let tables = views.iter().flat_map(|view| view.dependencies()).map(|it| match it.table {
             "alert" => CASE.name,
             "benefit_claim" => CLAIM.name,
@@ -117,6 +131,9 @@ impl RecordedInputs {
             entity: views.first()?.entity(),
             backdated: views[0].site_table().filter(|_| !kinds.is_empty()).map(str::to_owned),
             kinds,
+            unbounded,
+            counts_all,
+            filters_all,
             has_packets,
             models: views
                 .iter()
@@ -212,6 +229,26 @@ impl RecordedInputs {
         RecordedBatches::read(warehouse, &sql).await
     }
 
+    /// A part of a union: the newest reading of each entity, kind and device before the first slice, and how often it
+    /// counts.
+    fn earlier_readings(&self, entity: EntityKind, slice: &Range<i64>) -> String {
+        let start = self.start_us();
+        if self.unbounded.is_empty() || slice.start > start {
+            return String::new();
+        }
+        let events = format!(
+            "hearth.civil.sensor_event WHERE least(ts, recv_ts) < make_timestamp({start}) AND {}",
+            is_any(&self.unbounded)
+        );
+        format!(
+            "UNION ALL FROM ({} SELECT max(us), 2, entity, kind, max({{'us': us, 'micros': micros}}).micros, device_id, \
+             [{}::BIGINT], 0 FROM hearth_own WHERE us < {start} GROUP BY entity, kind, device_id{})",
+            readings::of_everybody(entity, None, &events),
+            if self.counts_all { "count(*)" } else { "1" },
+            if self.filters_all { ", hearth_own.micros" } else { "" },
+        )
+    }
+
     pub async fn read(
         &self,
         warehouse: &Warehouse,
@@ -227,9 +264,10 @@ impl RecordedInputs {
              UNION ALL SELECT {SCORE_COLUMNS} FROM {scores} \
              UNION ALL SELECT at_us, 0, key, register, (cells IS NULL)::BIGINT, coalesce(cells, other), NULL, place \
              FROM ({rows}) WHERE at_us >= {start} AND at_us < {end} \
-             ORDER BY 1, 2, 8",
+             {} ORDER BY 1, 2, 8",
             readings::of_everybody(entity, None, &events),
-            slice.end
+            slice.end,
+            self.earlier_readings(entity, &slice)
         );
         RecordedBatches::read(warehouse, &sql).await
     }
@@ -255,6 +293,8 @@ impl RecordedBatches {
             for row in 0..times.len() {
                 let ([key, name, text], number) =
                     (texts.map(|it| it.value(row)), numbers.value(row));
+                let values = &samples[offsets[row] as usize..offsets[row + 1] as usize];
+                let mut repeats = 1;
                 let input = match sources.value(row) {
                     0 => RecordedInput::Row { register: name, cells: text, is_gone: number == 1 },
                     1 => {
@@ -266,13 +306,13 @@ impl RecordedBatches {
                             score: score.parse().unwrap_or(f32::NAN),
                         }
                     }
-                    2 => RecordedInput::Reading { key, kind: name, device: text, micros: number },
-                    _ => {
-                        let values = &samples[offsets[row] as usize..offsets[row + 1] as usize];
-                        RecordedInput::Packet { device: key, interval_us: number, values }
+                    2 => {
+                        repeats = values.first().copied().unwrap_or(1);
+                        RecordedInput::Reading { key, kind: name, device: text, micros: number }
                     }
+                    _ => RecordedInput::Packet { device: key, interval_us: number, values },
                 };
-                take(times.value(row), input);
+                (0..repeats).for_each(|_| take(times.value(row), input));
             }
         }
     }

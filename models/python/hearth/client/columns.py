@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from datetime import date, datetime, timedelta, timezone, tzinfo
+from decimal import Decimal
 from hashlib import sha256
 from typing import Any, Literal, Optional, Union
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
@@ -39,8 +40,8 @@ def kind_of(frame: Any) -> Optional[FrameKind]:
     return "arrow" if hasattr(frame, "schema") and hasattr(frame, "__arrow_c_stream__") else None
 
 
-def read(frame: Frame) -> dict[str, Any]:
-    """The columns by name. Categories become their values and NaN becomes null. A named pandas index is a column."""
+def read(frame: Frame, keeps_decimals: bool = False) -> dict[str, Any]:
+    """The columns by name, as `array` gives them. A named pandas index is a column."""
     kind = kind_of(frame)
     if kind == "pandas":
         levels = [name for name in frame.index.names if name is not None and name not in frame.columns]
@@ -52,7 +53,7 @@ def read(frame: Frame) -> dict[str, Any]:
         pairs = list(frame.items())
     else:
         raise HearthError(f"a {type(frame).__name__} is not a frame: give one of pandas, Polars or Arrow, or a dict")
-    columns = {str(name): array(values, str(name)) for name, values in pairs}
+    columns = {str(name): array(values, str(name), keeps_decimals) for name, values in pairs}
     if len(columns) < len(pairs):
         raise HearthError("the frame has two columns of one name")
     if len({len(each) for each in columns.values()}) != 1:
@@ -60,25 +61,58 @@ def read(frame: Frame) -> dict[str, Any]:
     return columns
 
 
-def array(values: Any, name: str) -> Any:
+def array(values: Any, name: str, keeps_decimals: bool = False) -> Any:
+    """Categories become their values, periods their texts, and NaN null. Decimals become numbers unless kept."""
     values = values.to_arrow() if hasattr(values, "to_arrow") else values
+    if isinstance(values, Iterable) and str(getattr(values, "dtype", "object")) == "object" \
+            and not isinstance(values, (pa.Array, pa.ChunkedArray)):
+        values = _objects(list(values), name)
     try:
-        values = values.combine_chunks() if isinstance(values, pa.ChunkedArray) else values
-        column = values if isinstance(values, pa.Array) else pa.array(values, from_pandas=True)
+        column = values if isinstance(values, (pa.Array, pa.ChunkedArray)) else pa.array(values, from_pandas=True)
     except (pa.ArrowException, OverflowError, TypeError) as error:
         raise HearthError(f"column {name} needs values of one type: {one_line(error)}") from error
     column = column.combine_chunks() if isinstance(column, pa.ChunkedArray) else column
     if pa.types.is_dictionary(column.type):
-        return array(column.dictionary, name).take(column.indices)
+        return array(column.dictionary, name, keeps_decimals).take(column.indices)
+    if getattr(column.type, "extension_name", "") == "pandas.period":
+        periods = column.type.to_pandas_dtype().__from_arrow__(column)
+        return pa.array([str(each) for each in periods], pa.string(), mask=periods.isna())
     if str(column.type) in ("large_string", "string_view"):
         return column.cast(pa.string())
-    if pa.types.is_decimal(column.type):
-        # Arrow's direct cast is not correctly rounded.
-        column = column.cast(pa.string()).cast(pa.float64())
+    if pa.types.is_decimal(column.type) and not keeps_decimals:
+        column = _numbers(column, name)
     if pa.types.is_floating(column.type):
         column = column.cast(pa.float64())
         return pc.if_else(pc.is_nan(column), None, column)
     return column
+
+
+def _objects(values: list[Any], name: str) -> Any:
+    """Python's values in a form of which Arrow loses nothing."""
+    kinds = set(map(type, values))
+    if any(kind.__name__ == "Period" for kind in kinds):
+        return [str(each) if type(each).__name__ == "Period" else each for each in values]
+    if int in kinds and any(isinstance(each, int) and abs(each) >= 2**63 for each in values):
+        return [Decimal(each) if isinstance(each, int) else each for each in values]
+    if any(issubclass(kind, (datetime, timedelta)) for kind in kinds):
+        known = [each for each in values if isinstance(each, (datetime, timedelta)) and str(each) != "NaT"]
+        if len({getattr(each, "tzinfo", None) is None for each in known}) > 1:
+            raise HearthError(f"column {name} has times with a zone and times without one")
+        if any(getattr(each, "nanosecond", 0) or getattr(each, "nanoseconds", 0) for each in known):
+            return load("pandas", "pandas", "a time of pandas").Series(values)
+    return values
+
+
+def _numbers(decimals: Any, name: str) -> Any:
+    """The nearest floats, or integers where floats would not tell them apart."""
+    # Arrow's direct cast is not correctly rounded.
+    floats = decimals.cast(pa.string()).cast(pa.float64())
+    if (pc.max(pc.abs(floats)).as_py() or 0) < EXACT_INTEGERS:
+        return floats
+    try:
+        return decimals.cast(pa.int64())
+    except pa.ArrowException as error:
+        raise HearthError(f"column {name} has more digits than a number keeps: give it as text") from error
 
 
 def write(columns: Any, kind: FrameKind, like: Any = None) -> Frame:

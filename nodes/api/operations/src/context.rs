@@ -32,10 +32,13 @@ impl OperationsApi {
     /// Why this node should get no work, if it should not.
     pub fn readiness(&self) -> Result<(), String> {
         self.inference.readiness()?;
+        if let Some(damage) = self.replica.warehouse().damage() {
+            return Err(format!("the warehouse's file is damaged: {damage}"));
+        }
         self.knows_accounts()
     }
 
-    /// The same, but a node on its disk reserve or without its models is still ready.
+    /// The same, but a node on its disk reserve, without its models or with a damaged warehouse is still ready.
     pub fn readiness_for_hazards(&self) -> Result<(), String> {
         self.inference.readiness_for_hazards()?;
         self.knows_accounts()

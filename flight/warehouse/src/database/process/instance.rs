@@ -18,7 +18,7 @@ use parking_lot::{Condvar, Mutex};
 use rustix::process::Signal;
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::super::query::too_much;
+use super::super::{query::too_much, scrub};
 use super::{Reply, Request, says_invalidated};
 use crate::Error;
 
@@ -138,6 +138,9 @@ impl Instance {
     }
 
     pub(super) fn unpack<T>(&self, reply: Reply<T>) -> Result<T, Error> {
+        if let Err(error) = &reply.result {
+            scrub::note_failure(error);
+        }
         if !reply.is_invalidated {
             return reply.result;
         }

@@ -22,6 +22,8 @@ pub(super) struct Sources {
     pub(super) snapshot: u64,
     /// About the statement: columns that some districts do not publish, and codes that match nothing.
     warnings: Vec<String>,
+    /// Why it is refused as free SQL: it computes with such a column.
+    pub(super) refusal: Option<String>,
 }
 
 impl Sources {
@@ -53,7 +55,10 @@ impl Sources {
                 .then(|| format!("district has twelve digits: write '{code}' for '{prefix}'"))
         });
         let warnings = unpublished.into_iter().chain(short).collect();
-        Ok(Some(Self { snapshot: snapshot.number, warnings }))
+        let computed = Some(needs.computed()).filter(|it| !it.is_empty());
+        let refusal =
+            computed.map(|it| snapshot.unpublished(regions, "the statement", &it).to_string());
+        Ok(Some(Self { snapshot: snapshot.number, warnings, refusal }))
     }
 
     /// The metadata of an answer from these tables. A key may occur several times.

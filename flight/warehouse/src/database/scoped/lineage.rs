@@ -2,9 +2,12 @@
 //!
 //! Hidden columns are NULL whatever this module finds. It exists so that nobody takes a result that was computed from
 //! those NULLs for a fact. Where a name is ambiguous it reports too many dependencies, not too few.
+//!
+//! The same walk finds the results that are local times.
 
 use std::collections::BTreeMap;
 
+use arrow::datatypes::{DataType, Schema};
 use duckdb::Connection;
 use schema::Class;
 use schema::dictionary::is_classed;
@@ -17,11 +20,14 @@ use super::{
 };
 use crate::{
     Error,
+    database::{lexer::tokens, pool::Pool},
     hidden::{ANALYSIS_PREFIX, Dependencies, Lineage},
 };
 
 /// Each `SELECT *, *` doubles the columns.
 const COLUMNS_MAX: usize = 10_000;
+/// A statement without one of these makes no local time.
+const LOCAL_WORDS: [&str; 4] = ["local_time", "local_day", "timezone", "zone"];
 /// Under GROUP BY ALL, an expression without one of these counts as a key.
 const AGGREGATES: [&str; 8] =
     ["any_value", "arg_max", "avg", "count", "count_star", "max", "min", "sum"];
@@ -45,6 +51,8 @@ struct Tracer<'a> {
     connection: &'a Connection,
     world: &'a World,
     class: Class,
+    /// It follows the values of local times, and not what depends on hidden columns.
+    follows_local: bool,
     views: BTreeMap<String, Relation>,
     /// The tables of WITH and the columns that are in reach, the innermost last.
     ctes: Vec<(String, Relation)>,
@@ -61,20 +69,48 @@ pub(in crate::database) fn trace(
     if class == Class::Sensitive {
         return Ok(Lineage::default());
     }
-    let mut tracer = Tracer {
-        connection,
-        world,
-        class,
-        views: BTreeMap::new(),
-        ctes: Vec::new(),
-        scopes: Vec::new(),
-    };
+    let mut tracer = Tracer::new(connection, world, class);
     let Relation { columns, rows } = tracer.query(&tree["statements"][0]["node"])?;
     let columns = columns.into_iter().filter(|column| !column.needs.is_empty());
     Ok(Lineage { columns: columns.map(|column| (column.name, column.needs)).collect(), rows })
 }
 
-impl Tracer<'_> {
+/// The positions of a result's timestamps that are local times, and not UTC. Call it on a deep stack.
+pub(in crate::database) fn local_times(
+    pool: &Pool,
+    sql: &str,
+    schema: &Schema,
+) -> Result<Vec<usize>, Error> {
+    let fields = schema.fields();
+    let mut times: Vec<usize> = (0..fields.len())
+        .filter(|at| matches!(fields[*at].data_type(), DataType::Timestamp(_, None)))
+        .collect();
+    if times.is_empty() || !tokens(sql).iter().any(|word| word.is_one_of(&LOCAL_WORDS)) {
+        return Ok(Vec::new());
+    }
+    // The statement's own connection is busy with its rows.
+    let (connection, world) = (pool.apart()?, pool.world());
+    let mut tracer = Tracer::new(&connection, &world, Class::Sensitive);
+    tracer.follows_local = true;
+    let columns = tracer.query(&tree_of(&connection, sql)?["statements"][0]["node"])?.columns;
+    times.retain(|at| {
+        if columns.len() == fields.len() {
+            return !columns[*at].needs.is_empty();
+        }
+        // A star has met a table function, whose columns are not known here.
+        let name = fields[*at].name().to_lowercase();
+        name.contains("local_time(")
+            || columns.iter().any(|it| it.name == name && !it.needs.is_empty())
+    });
+    Ok(times)
+}
+
+impl<'a> Tracer<'a> {
+    fn new(connection: &'a Connection, world: &'a World, class: Class) -> Self {
+        let (views, ctes, scopes) = Default::default();
+        Self { connection, world, class, follows_local: false, views, ctes, scopes }
+    }
+
     fn query(&mut self, node: &Value) -> Result<Relation, Error> {
         let (ctes, scopes) = (self.ctes.len(), self.scopes.len());
         for cte in items(&node["cte_map"]["map"]) {
@@ -223,7 +259,8 @@ impl Tracer<'_> {
         if let Some(known) = cte.map(|(_, relation)| relation).or_else(|| self.views.get(&table)) {
             return Ok(known.clone());
         }
-        if let Some(sql) = definition(&table).filter(|_| !is_classed(&table)) {
+        if let Some(sql) = definition(&table).filter(|_| !is_classed(&table) && !self.follows_local)
+        {
             let mut view = self.query(&tree_of(self.connection, sql)?["statements"][0]["node"])?;
             view.attribute_to(&table);
             self.views.insert(table, view.clone());
@@ -293,6 +330,7 @@ impl Tracer<'_> {
                     self.scopes.last().and_then(|inputs| nth(inputs, &value["index"])),
                 ));
             }
+            _ if self.follows_local => return self.local_value(value),
             "SUBQUERY" => {
                 let inner = self.query(&value["subquery"]["node"])?;
                 needs.compute_with(&if value["subquery_type"] == "EXISTS" {
@@ -309,6 +347,32 @@ impl Tracer<'_> {
             }
         }
         Ok(needs)
+    }
+
+    /// Whether a local time becomes an expression's value. Conditions and orders only choose among values.
+    fn local_value(&mut self, value: &Value) -> Result<Dependencies, Error> {
+        let (local, mut arguments) = (Dependencies::on("local", "time"), items(&value["children"]));
+        match name(&value["function_name"]).as_str() {
+            "local_time" | "local_day" => return Ok(local),
+            "timezone" if name(&value["children"][0]["value"]["value"]) != "utc" => {
+                return Ok(local);
+            }
+            "utc_time" => arguments = &[],
+            "arg_max" | "arg_min" | "max_by" | "min_by" => {
+                arguments = &arguments[..arguments.len().min(1)];
+            }
+            _ if value["type"] == "SUBQUERY" => {
+                return Ok(merged(&self.query(&value["subquery"]["node"])?.columns));
+            }
+            _ => {}
+        }
+        let branches = items(&value["case_checks"]).iter().map(|check| &check["then_expr"]);
+        let parts = arguments.iter().chain(branches).chain([&value["child"], &value["else_expr"]]);
+        let mut found = Dependencies::default();
+        for part in parts.filter(|part| part.is_object()) {
+            found.add(&self.expression(part)?);
+        }
+        Ok(found)
     }
 
     /// A reference is `table.column`, a column with or without fields of a struct, or a whole row.

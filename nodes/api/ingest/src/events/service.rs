@@ -120,13 +120,22 @@ pub async fn load(api: &IngestApi, events: Vec<Event>) -> Result<Ingested, Statu
         event.event_time_us >= alarms.oldest_us && alarms.is_alarm(&event) && !event.has(REPLAY)
     };
     if let Some(event) = ahead.filter(|_| !events.iter().any(is_live_alarm)) {
-        return Err(ErrorCode::InvalidEvent.status(format!(
-            "ts {} is in the future: a time without a zone is read as UTC, so give the column its zone",
+        let refusal = ErrorCode::InvalidEvent.status(format!(
+            "ts {} is in the future: check the zone of the column",
             schema::utc::text(event.event_time_us)
-        )));
+        ));
+        return Box::pin(load_alarms(api, events)).await.and(Err(refusal));
     }
     let answer = append_owned(api, events, Door::Flight, None).await.map_err(for_flight)?;
     Ok(ingested(answer.log_index, answer.rejected))
+}
+
+/// Takes only the alarms of a portion of a load that is refused, and counts them.
+pub async fn load_alarms(api: &IngestApi, mut events: Vec<Event>) -> Result<u32, Status> {
+    let alarms = Alarms::new(api);
+    events.retain(|it| alarms.rescue(it.clone(), 0).is_some());
+    let answer = append_owned(api, events, Door::Flight, None).await.map_err(for_flight)?;
+    Ok(answer.accepted + answer.duplicates)
 }
 
 async fn append_owned(
@@ -350,7 +359,7 @@ fn may_send(api: &IngestApi, caller: &Caller, alarms: &Alarms, event: &EventRef<
 fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked {
     let alarms = Alarms::new(api);
     let mut remarks = notes::on_samples(api, &events);
-    let check = api.replica.machine().event_check();
+    let check = api.replica.machine().event_check().among(&events);
     let (caller, mut invalid) = (current(), Vec::new());
     for (position, event) in events.iter_mut().enumerate() {
         event.attributes.retain(|(name, value)| !is_denied(name, value));

@@ -32,6 +32,8 @@ pub(crate) struct Facts {
     pub(super) memory: Option<Usage>,
     pub(super) descriptors: Option<Usage>,
     sql_restarts: u64,
+    pub(super) warehouse_damage: Option<String>,
+    pub(super) damaged_warehouse_copies: u64,
     pub(super) stuck_warehouse: Option<Stuck>,
     /// The kind of each certificate, and when it expires.
     pub(super) certificates: Vec<(&'static str, i64)>,
@@ -57,6 +59,8 @@ impl Facts {
             memory: process::memory(),
             descriptors: process::descriptors(),
             sql_restarts: api.replica.warehouse().restarts().count,
+            warehouse_damage: api.replica.warehouse().damage().map(str::to_owned),
+            damaged_warehouse_copies: api.replica.warehouse().damaged_copies(),
             stuck_warehouse: api.replica.machine().stuck_warehouse(),
             certificates: certificates.map(|(kind, at_s)| (kind, at_s * SECOND_US)).collect(),
             tokens: tokens(api, now_us),
@@ -97,6 +101,8 @@ impl Facts {
         scrape.float("hearth_log_flush_pending_seconds", &[], flush_pending_ms as f64 / 1e3);
         scrape.integer("hearth_log_bytes", &[], bytes);
         scrape.integer("hearth_sql_restarts_total", &[], self.sql_restarts);
+        scrape.integer("hearth_warehouse_damaged", &[], self.warehouse_damage.is_some().into());
+        scrape.integer("hearth_warehouse_damaged_copies", &[], self.damaged_warehouse_copies);
         let stuck_s = self.stuck_warehouse.map_or(0, |it| it.since.as_secs());
         scrape.integer("hearth_warehouse_stuck_seconds", &[], stuck_s);
         scrape.float("hearth_warehouse_left_seconds", &[], self.warehouse_left_s());

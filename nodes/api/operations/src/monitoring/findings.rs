@@ -40,6 +40,7 @@ pub(super) fn of_node(api: &OperationsApi, facts: &Facts) -> Vec<Finding> {
     all.extend(crashes());
     all.extend(sql_restarts(api));
     all.extend(stuck_warehouse(facts));
+    all.extend(damaged_warehouse(facts));
     for finding in &mut all {
         finding.node_id = api.replica.id();
     }
@@ -81,6 +82,17 @@ fn sql_restarts(api: &OperationsApi) -> Option<Finding> {
     let (_, why) = last.filter(|(at, _)| at.elapsed() < Duration::from_hours(24))?;
     let summary = format!("restarts of the SQL process: {count}");
     Some(Finding::warning("sql", summary, ADVICE).with_detail(&why))
+}
+
+fn damaged_warehouse(facts: &Facts) -> Option<Finding> {
+    const DAMAGED: &str = "Alarms go on, but some queries and backups fail. A node with peers rebuilds the file by itself. A single node needs a restore of its last backup. Have the disk tested.";
+    const REBUILT: &str = "Have the disk tested, then delete hearth.duckdb.damaged-* and hearth.duckdb.wal.damaged-* in the node's folder.";
+    if let Some(damage) = &facts.warehouse_damage {
+        let finding = Finding::problem("warehouse", "the warehouse's file is damaged", DAMAGED);
+        return Some(finding.with_detail(damage));
+    }
+    let summary = "the warehouse's file was damaged and has been replaced";
+    (facts.damaged_warehouse_copies > 0).then(|| Finding::warning("warehouse", summary, REBUILT))
 }
 
 fn stuck_warehouse(facts: &Facts) -> Option<Finding> {

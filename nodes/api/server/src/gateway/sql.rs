@@ -40,9 +40,7 @@ pub(crate) async fn query(
         });
         FigureRow { cells: cells.collect(), ..FigureRow::default() }
     };
-    let warning = |hidden| {
-        format!("hidden from you and read as NULL, also by filters and aggregates: {hidden}")
-    };
+    let warning = |hidden| format!("hidden from you and read as NULL: {hidden}");
     let answer = SqlResult {
         rows: result.rows.into_iter().map(row).collect(),
         more: result.is_cut,

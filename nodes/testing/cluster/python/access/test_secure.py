@@ -62,7 +62,7 @@ def test_an_analyst_sees_their_part_of_the_district_in_sql(secure: Secure, commu
     assert secure.sql("SELECT count(*) AS n FROM resident", login)[0]["n"] == wanted
     assert secure.sql("SELECT count(*) AS n FROM hearth.civil.resident", login)[0]["n"] == wanted
     # Health is more delicate than an analyst's columns.
-    assert secure.sql("SELECT count(falls_12m) AS n FROM health_summary", login)[0]["n"] == 0
+    assert not any(row.get("falls_12m") is not None for row in secure.sql("FROM health_summary", login))
     assert secure.run("sql", "EXPLAIN SELECT * FROM resident", login=login).returncode != 0
     sizes = secure.run("sql", "SELECT estimated_size FROM duckdb_tables() WHERE table_name = 'resident'", login=login)
     assert str(secure.sql("SELECT count(*) AS n FROM resident")[0]["n"]) not in sizes.stdout

@@ -136,10 +136,11 @@ def test_a_new_sql_process_shows_the_same_publications(bureau):
 def test_a_column_that_is_not_published_is_never_a_zero(bureau):
     assert not any("income_pc" in parquet.read_schema(io.BytesIO(bureau.get(f"{WEST}/data/{name}"))).names
                    for name in bureau.files(WEST, "household"))
-    asked = bureau.city.run("sql", "SELECT sum(income_pc) FROM household")
+    asked = bureau.city.run("sql", "SELECT income_pc FROM household")
     assert f"not published by district {full(WEST)} and read as NULL: household.income_pc" in asked.stderr
     assert "not_published" in str(Api(bureau.city)("Reports/Query", report_id="paid-twice").rows)
-    for sql in ("FROM v_ability", "FROM metrics(measures := 'disabled_people')"):
+    for sql in ("FROM v_ability", "FROM metrics(measures := 'disabled_people')",
+                "SELECT sum(income_pc) FROM household"):
         assert f"above the class published by district {full(WEST)}" in bureau.city.run("sql", sql).stderr
 
 

@@ -156,20 +156,21 @@ def test_request_values_expiry_and_missing_scores_are_as_served(h):
     assert [math.isnan(before[it][0]) for it in ("score", "twice", "due")] == [True, True, False]
 
 
-def test_a_time_without_a_zone_is_utc_with_a_warning_or_local_on_request(site):
+def test_a_time_without_a_zone_is_refused_unless_the_call_names_one(site):
     feed(site, "clinic", "health_summary", ["drugs_n", "vision"])
     push(site, view_text("drugs", "resident", "n: column = 'health_summary.drugs_n'"))
     lines = "resident_key,drugs_n,as_of\nr20,1,2025-03-01 09:00\nr20,9,2025-03-10 15:00\n"
     (site.folder / "rows.csv").write_text(lines)
     site.done("feed", "load", "clinic", site.folder / "rows.csv")
     analyst = site.person("ann", "data_scientist")
-    for when, more, drugs, warns in [("10:00:00", "", 9, True), ("10:00:00", ", zone := 'UTC'", 9, False),
-                                     ("10:00:00", ", zone := 'local'", 1, False), ("10:00:00+08:00", "", 1, False),
-                                     ("10:00:00Z", ", zone := 'local'", 9, False)]:
+    for when, more, drugs in [("10:00:00", "", None), ("10:00:00", ", zone := 'UTC'", 9),
+                              ("10:00:00", ", zone := 'local'", 1), ("10:00:00+08:00", "", 1),
+                              ("10:00:00Z", ", zone := 'local'", 9),
+                              ("10:00:00+08:00' WHERE now() > TIMESTAMP '2025-01-01", "", 1)]:
         query = f"SELECT n FROM features_at('drugs', (SELECT 'r20', '2025-03-10 {when}'), known_at := now(){more})"
         for login in (None, analyst):
             ended = site.run("sql", query, "--format", "json", "--read", "linearizable", login=login)
-            assert (json.loads(ended.stdout), "without a zone" in ended.stderr) == ([{"n": drugs}], warns), ended
+            assert json.loads(ended.stdout) == [{"n": drugs}] if drugs else "without a zone" in ended.stderr, ended
 
 
 def test_percentiles_are_exact_for_few_readings_near_in_rank_for_many_and_old_views_keep_theirs(site):

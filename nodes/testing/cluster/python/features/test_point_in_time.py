@@ -29,7 +29,7 @@ def test_what_is_online_now_is_what_the_past_says_of_now(cursor):
     online = cursor.fetch_arrow_table().to_pandas()
     people = online[["entity_key", "known_at"]].drop_duplicates()
     cursor.adbc_ingest("online_people", pa.Table.from_pandas(people, preserve_index=False), mode="replace", temporary=True)
-    cursor.execute("SELECT * FROM features_at('fall_risk', online_people)")
+    cursor.execute("SELECT * FROM features_at('fall_risk', online_people, zone := 'UTC')")
     past = cursor.fetch_arrow_table().to_pandas().set_index("entity_key")
     for row in online.itertuples():
         assert past.loc[row.entity_key, row.feature] == row.value, row

@@ -148,7 +148,7 @@ def test_features_and_policies_follow_a_change(office):
     assert send(office.manager, "resident", resident_key="r04", 是否退役军人="是").applied == 1
     assert "r04" in entitled() and online("veteran")["results"][-1]["values"] == [1]
     assert "resident.pension_yuan" in str(online("pension", 403))
-    asked = f"(VALUES ('r00', now()), ('r04', now()), ('r04', '{before}'))"
+    asked = f"(VALUES ('r00', now()), ('r04', now()), ('r04', '{before}Z'))"
     features = rows(office, f"SELECT veteran, pension, listed, years > 70, coal FROM features_at('own', {asked})")
     assert features == [(1, 1200.5, 1, True, 1), (1, 0, 0, False, 0), (-1, 0, 0, False, 0)]
     assert rows(office, f"SELECT count(*) FROM resident WHERE veteran AS OF '{before}'") == [(2,)]

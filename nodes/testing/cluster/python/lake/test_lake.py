@@ -21,7 +21,7 @@ QUESTIONS = [
     "SELECT kind, count(*) FROM hearth.civil.sensor_event WHERE ts >= '2026-01-31 12:00' GROUP BY 1 ORDER BY 1",
     "SELECT count(*) FROM sensor_event AS OF TIMESTAMP '2100-01-01'",
     "FROM planning.events_daily(since := '2026-01-29', until := '2026-02-02')",
-    "FROM features_at('fall_risk', (SELECT resident_key, TIMESTAMP '2026-02-01 03:00' FROM resident)) ORDER BY 1",
+    "FROM features_at('fall_risk', (SELECT resident_key, TIMESTAMP '2026-02-01 03:00:00Z' FROM resident)) ORDER BY 1",
     "SELECT column_name, data_type, comment FROM duckdb_columns() WHERE table_name = 'sensor_event' ORDER BY 1",
 ]
 

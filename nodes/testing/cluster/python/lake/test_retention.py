@@ -22,6 +22,7 @@ from node import Node
 from payout_steps import NEXT, NOW
 from plain_http import lines, post
 from scheduled_backups import backup, listed
+from flight_sql import in_utc
 from secure_cluster import secure_cluster
 from shim import shifted_clock
 
@@ -95,7 +96,7 @@ def test_a_privacy_officer_sets_periods_and_holds_and_the_disk_is_freed(tmp_path
         until(lambda: allocated() < before - 2_000_000, "the disk is freed", WITHIN_S, lambda: (before, allocated()))
 
         assert "retention has deleted readings" in secure.run("sql", "SELECT count(*) FROM sensor_event").stderr
-        past = "FROM features_at('fall_risk', (SELECT 'r00', TIMESTAMP '2026-02-01'))"
+        past = "FROM features_at('fall_risk', (SELECT 'r00', TIMESTAMP '2026-02-01'), zone := 'UTC')"
         local = api.account("local", f"data_scientist@{EAST}").login
         assert "retention has deleted readings" in secure.run("sql", past, login=local).stderr
         assert "retention" not in secure.run("sql", "SELECT count(*) FROM resident").stderr
@@ -112,7 +113,7 @@ def loader(cluster):
     def load(**tables):
         with connect(cluster.each[0].flight) as connection, connection.cursor() as cursor:
             for table, rows in tables.items():
-                cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
+                cursor.adbc_ingest(table, in_utc(pa.Table.from_pylist(rows)), mode="append")
 
     return load
 
@@ -216,7 +217,7 @@ def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same
             run("score", "fall_risk", key, "--record")
             run("claim", "open", f"c-{key}", "--resident", key, "--policy", "old_age", "--by", "li")
             if key != waiting:
-                run("claim", "do", "refuse", f"c-{key}", "--by", "wang", "--why", "moved away")
+                run("claim", "do", "refuse", f"c-{key}", "--by", "wang", "--reason", "moved away")
         for finding in ("first", "second"):
             load(visit=[{"visit_id": "v", "resident_key": refused, "finding": finding}])
         head = cluster.table("audit", "head")[0]["head"]
@@ -243,7 +244,7 @@ def test_the_leader_deletes_daily_and_absent_or_restored_nodes_end_with_the_same
         assert column("SELECT count(*) FROM access_log WHERE action = 'set_retention'") == {0}
         run("report", "render", "alert-response", "--language", "en", "--out", tmp_path / "report.md")
         assert "retention has deleted cases" in (tmp_path / "report.md").read_text()
-        past = "FROM features_at('fall_risk', (SELECT 'r00', TIMESTAMP '2026-02-01'))"
+        past = "FROM features_at('fall_risk', (SELECT 'r00', TIMESTAMP '2026-02-01'), zone := 'UTC')"
         assert "retention has deleted readings" in cluster.run("sql", past).stderr
         assert "register-history" in cluster.run("sql", "FROM visit AS OF TIMESTAMP '2100-01-01'").stderr
 
@@ -312,13 +313,13 @@ def test_old_scores_and_dead_letters_go_and_an_open_recovery_keeps_its_file(tmp_
         run("policy approve old_age --actor wang")
         for key in ("r00", "r01"):
             run(f"claim open {key} --resident {key} --policy old_age --by li")
-            run(f"claim do grant {key} --by wang --why checked")
+            run(f"claim do grant {key} --by wang --reason checked")
         for step in (f"draft b --month {NOW} --by li", "do approve b --over-budget none --by wang", "do seal b",
                      "do send b", "vouch b paid --by li", "vouch b paid --by wang",
                      f"recover propose x --resident r00 --policy old_age --month {NOW} --to-month {NOW} --by li"):
-            run(f"payout {step} --why checked")
+            run(f"payout {step} --reason checked")
         for key in ("r00", "r01"):
-            run(f"claim do stop {key} --month {NEXT} --by wang --why waived")
+            run(f"claim do stop {key} --month {NEXT} --by wang --reason waived")
         for period in ("payments 31y", "scores 1d", "dead-letters 1d"):
             run(f"retention set {period} --actor li")
 

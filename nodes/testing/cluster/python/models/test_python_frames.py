@@ -2,6 +2,7 @@
 
 import datetime
 import decimal
+from concurrent.futures import ThreadPoolExecutor
 
 import adbc_driver_flightsql.dbapi as flightsql
 import numpy as np
@@ -111,6 +112,14 @@ def test_a_shuffled_history_and_its_late_rows_are_kept(h):
     late = pd.DataFrame({"id": "a-1", "day": [months.day[3], months.day[3] + DAY], "due": [1e6, 5]})
     assert debtors.load(late, time="day").earlier == 2
     assert list(view.at(late.assign(day=pd.to_datetime(late.day) + DAY / 2)).due) == [1e6, 5]
+
+
+def test_a_changed_row_without_a_time_leaves_past_training_rows_as_they_were(h):
+    kilns = h.entity("kiln", {"id": [1, 2], "size": [10.0, 20.0]}, key="id")
+    view = kilns.view(size=kilns["size"])
+    kilns.load({"id": [1, 2, 3], "size": [11.0, 20.0, 30.0]})
+    assert list(view.at(pd.DataFrame({"id": [1, 2, 3], "ts": NOW - DAY}))["size"]) == [10, 20, 30]
+    assert list(view.at(pd.DataFrame({"id": [1, 2, 3], "ts": pd.Timestamp.now("UTC")}))["size"]) == [11, 20, 30]
 
 
 def test_local_times_follow_summer_time(h):
@@ -297,3 +306,56 @@ def test_the_client_and_adbc_give_the_same_events_the_same_ids(h):
     assert h.sql("SELECT count(*) AS n FROM sensor_event WHERE kind = 'till__paid'").n[0] == 3
     with pytest.raises(hearth.HearthError, match="3 events lie in the future"):
         events.load(sales.assign(ts=NOW + DAY))
+
+
+def test_sql_gets_frames_and_parameters_as_they_are(h):
+    frame = pd.DataFrame({
+        "id": [decimal.Decimal(123456789012345600 + at) for at in range(2)], "hash": np.uint64([2**63, 2**64 - 1]),
+        "month": pd.PeriodIndex(["2026-03", None], freq="M"), "wait": pd.to_timedelta(["36h", None]),
+        "ts": pd.to_datetime(["2026-03-01 12:00:00.000000001", None])})
+    back = h.sql("FROM sent", sent=frame)
+    assert (list(back.id), list(back.hash)) == (list(frame.id), list(frame.hash))
+    assert list(back.iloc[0, 2:]) == ["2026-03", frame.wait[0], frame.ts[0].tz_localize("+08:00")]
+    assert back.iloc[1, 2:].isna().all()
+    assert h.sql("SELECT count(*) AS n FROM sent", sent=frame[:0]).n[0] == 0
+    wide = pd.DataFrame(np.ones((100_000, 50), "float32")).add_prefix("f")
+    assert h.sql("SELECT sum(f49) AS n FROM wide", wide=wide).n[0] == 100_000
+    noon = datetime.datetime(2026, 3, 1, 12)
+    for one, many in [(noon, [noon]), (2**64 - 1, frame.hash), ("a", pd.Series(["a"]).unique()),
+                      (frame.id[1], frame.id), (frame.month[0], ["2026-03"])]:
+        assert h.sql("SELECT ? = ANY(?) AS found", one, many).found[0], one
+    assert h.sql("SELECT ? IS NULL AS empty", pd.NA)["empty"][0]
+
+
+def test_a_frame_belongs_to_its_call(h):
+    def own(number):
+        return h.sql("SELECT max(n) AS n FROM cohort", cohort={"n": [number]}).n[0]
+
+    with ThreadPoolExecutor(8) as pool:
+        assert list(pool.map(own, range(24))) == list(range(24))
+
+
+def test_a_local_time_is_not_labelled_as_utc(h):
+    found = h.sql("""
+        WITH t AS (SELECT ts, local_time(ts) AS wall FROM sent)
+        SELECT max(ts) FILTER (hour(wall) = 12) AS a, utc_time(max(wall)) AS b, date_trunc('hour', max(wall)) AS c,
+               local_time(max(ts)) FROM t""", sent={"ts": [pd.Timestamp("2026-03-01 04:00Z")]})
+    assert [str(it) for it in found.iloc[0]] == ["2026-03-01 04:00:00+00:00"] * 2 + ["2026-03-01 12:00:00"] * 2
+
+
+def test_readings_that_features_would_round_to_zero_are_refused(h):
+    beams = h.entity("beam", {"beam_id": [1]}, key="beam_id")
+    with pytest.raises(hearth.HearthError, match="4e-7 is too fine"):
+        beams.events({"beam_id": [1], "ts": [NOW], "strain": [4e-7]})
+    strain = beams.events({"beam_id": [1] * 2, "ts": [NOW] * 2, "strain": [4e-7, 2.5]}).strain
+    assert beams.view(n=strain.count("1d")).at(now("beam_id", [1])).n[0] == 2
+
+
+def test_a_backtest_counts_the_readings_of_all_time_for_a_feature_without_a_window(h):
+    presses = h.entity("press", {"press_id": [1]}, key="press_id")
+    times = [NOW - DAY * it for it in [*range(41, 101), 0.5, 0.4, 0.3, 0.2, 0.1]]
+    starts = presses.events({"press_id": [1] * len(times), "ts": times, "start": [1] * len(times)}).start
+    view, counts = presses.view(n=starts.count()), pd.DataFrame({"n": np.arange(100.0)})
+    model = h.push(LinearRegression().fit(counts, counts.n), counts, name="press_wear", view=view)
+    cases = model.backtest(days=1, thresholds=[30, 62.5, 66]).table.set_index("threshold").cases
+    assert (cases[62.5], cases[66]) == (1, 0)

@@ -13,6 +13,7 @@ import pytest
 from command_results import done
 from conftest import connect, hearth
 from launcher import until
+from flight_sql import in_utc
 from planning_district import PEOPLE, TODAY, ask, living, loaded  # noqa: F401
 from sklearn.metrics import roc_auc_score
 
@@ -31,7 +32,7 @@ def office(tmp_path_factory):
 
 def load(flight: str, table: str, rows: list[dict]) -> None:
     with connect(flight) as connection, connection.cursor() as cursor:
-        cursor.adbc_ingest(table, pyarrow.Table.from_pylist(rows), mode="append")
+        cursor.adbc_ingest(table, in_utc(pyarrow.Table.from_pylist(rows)), mode="append")
 
 
 @dataclass(frozen=True)

@@ -75,8 +75,8 @@ def test_people_keep_their_passwords_and_rights(site):
     assert portrait_status(site, ANSWERS["outside"], site.owner) == 200
     assert "may not" in site.run("account", "set", "new", "--role", "owner", login=caseworker).stderr
     with cursor_of(site, signed_in(site, "analyst")) as cursor:
-        cursor.execute("SELECT count(*), count(disab_type) FROM resident")
-        assert cursor.fetchone() == (ANSWERS["residents_inside"], 0)
+        cursor.execute("SELECT disab_type FROM resident")
+        assert cursor.fetchall() == [(None,)] * ANSWERS["residents_inside"]
     assert "locked" in sign_in(site, "locked")[1].stderr
     assert "password" in sign_in(site, "removed")[1].stderr
     assert "password" in sign_in(site, "analyst", CREDENTIALS["passwords"]["caseworker"])[1].stderr

@@ -153,10 +153,11 @@ def test_an_analyst_learns_what_is_hidden(site):
     assert "health_summary.gait_aid" in refusal(site, analyst, "sql", "SELECT help FROM planning.evacuation")
     assert "visit.finding" in refusal(site, analyst, "sql", "FROM v_timeline")
     assert site.run("sql", "SELECT resident_key, kind FROM v_timeline", login=analyst).stderr == ""
-    own = site.run("sql", "SELECT count(falls_12m) FROM health_summary", login=analyst)
+    assert "health_summary.falls_12m" in refusal(site, analyst, "sql", "SELECT count(falls_12m) FROM health_summary")
+    own = site.run("sql", "SELECT falls_12m FROM health_summary", login=analyst)
     assert own.returncode == 0 and "health_summary.falls_12m" in own.stderr
-    tags = "SELECT count(key) > 0 AS shown FROM register_history WHERE register = 'tag'"
-    assert [site.sql(tags, login)[0]["shown"] for login in (site.owner, site.role("analyst"))] == [True, False]
+    tags = "SELECT key FROM register_history WHERE register = 'tag' LIMIT 1"
+    assert [bool(site.sql(tags, login)[0].get("key")) for login in (site.owner, site.role("analyst"))] == [True, False]
     names = {row["name"] for row in site.sql("SELECT name FROM planning.catalogue", analyst)}
     assert "planning.elder_pyramid" in names and "planning.visits_due" not in names
 

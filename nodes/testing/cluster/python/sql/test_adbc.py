@@ -268,7 +268,7 @@ def test_ingest_of_pandas_rows_and_of_batches(connection, district):
     keys = district.table("resident")["resident_key"].to_pylist()
     frame = pandas.DataFrame({
         "visit_id": [f"py-{at}" for at in range(20)], "resident_key": keys[:20], "tier": "month",
-        "due": [datetime.date(2026, 2, 1)] * 20, "done_ts": pandas.Timestamp("2026-02-01 08:00:00")})
+        "due": [datetime.date(2026, 2, 1)] * 20, "done_ts": pandas.Timestamp("2026-02-01 16:00:00+08:00")})
     with connection.cursor() as cursor:
         cursor.adbc_ingest("visit", pa.Table.from_pandas(frame, preserve_index=False), mode="append")
         back = rows(connection, "SELECT * FROM visit WHERE visit_id LIKE 'py-%' ORDER BY visit_id").to_pandas()

@@ -10,6 +10,7 @@ import pyarrow
 import pytest
 from command_results import REFUSED, done, fails
 from conftest import Cluster, Dev, connect, hearth
+from flight_sql import in_utc
 from launcher import until
 
 PEOPLE = 200
@@ -36,7 +37,7 @@ def ask(office: Cluster, sql: str) -> list[tuple]:
 
 def load(office: Cluster, table: str, rows: list[dict]) -> None:
     with closing(connect(office.flight[0])) as connection, connection.cursor() as cursor:
-        cursor.adbc_ingest(table, pyarrow.Table.from_pylist(rows), mode="append")
+        cursor.adbc_ingest(table, in_utc(pyarrow.Table.from_pylist(rows)), mode="append")
 
 
 def pyramid(office: Cluster, *words: str) -> int:

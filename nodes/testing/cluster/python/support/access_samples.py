@@ -193,7 +193,7 @@ def flight(api):
     ingest = flight_command("CommandStatementIngest", field(2, b"health_summary"))
     put(api, "ingest", ingest, resident_key=["r01"], drugs_n=[4])
     events = flight_command("CommandStatementIngest", field(2, b"sensor_event"))
-    put(api, "events", events, device_id=["d01"], ts=pa.array([now_us], pa.timestamp("us")), temperature=[20])
+    put(api, "events", events, device_id=["d01"], ts=pa.array([now_us], pa.timestamp("us", "UTC")), temperature=[20])
 
 
 READINGS = [people, models, reports, flight]

@@ -16,6 +16,7 @@ import grpc
 import pyarrow as pa
 from adbc_driver_flightsql import DatabaseOptions
 from conftest import REPOSITORY
+from flight_sql import in_utc
 from google.protobuf import descriptor_pool, empty_pb2, message_factory, unknown_fields, wrappers_pb2
 from secure_cluster import PASSWORD, TLS_ROOTS, Secure, token_of
 
@@ -174,7 +175,7 @@ class Api:
     def load(self, **tables: list[dict[str, Any]]) -> None:
         with self.connect() as sql, sql.cursor() as cursor:
             for table, rows in tables.items():
-                cursor.adbc_ingest(table, pa.Table.from_pylist(rows), mode="append")
+                cursor.adbc_ingest(table, in_utc(pa.Table.from_pylist(rows)), mode="append")
 
 
 def load_district(api: Api, east: int, west: int, **resident_columns: object) -> None:

@@ -1,5 +1,7 @@
 """Reads and writes rows over Flight SQL."""
 
+import re
+
 import adbc_driver_flightsql.dbapi as flightsql
 import pyarrow as pa
 from secure_cluster import TLS_ROOTS, token_of
@@ -17,9 +19,22 @@ def connect(secure, login=None):
     return flightsql.connect(f"grpc+tls://{secure.cluster.flight[0]}", db_kwargs=bearer, autocommit=True)
 
 
+def in_utc(data):
+    """Tests write UTC without saying so, and a load takes only times with a zone."""
+    for at, (name, column) in enumerate(zip(data.column_names, data.columns, strict=True)):
+        is_time = name in ("as_of", "ts") or name.endswith("_ts")
+        if is_time and pa.types.is_string(column.type):
+            texts = [it and re.sub(r"^(\S{10})$", r"\1 00:00:00", it) for it in column.to_pylist()]
+            column = pa.array([it and re.sub(r"^(.{11}[\d:.]+)$", r"\1Z", it) for it in texts], pa.string())
+        elif (is_time and pa.types.is_date(column.type)) or getattr(column.type, "tz", "") is None:
+            column = column.cast(pa.timestamp("us", "UTC"))
+        data = data.set_column(at, name, column)
+    return data
+
+
 def ingest(secure, table, data):
     with connect(secure) as connection, connection.cursor() as cursor:
-        cursor.adbc_ingest(table, data, mode="append")
+        cursor.adbc_ingest(table, in_utc(data), mode="append")
 
 
 def load(secure, table, rows):

@@ -44,6 +44,7 @@ SIGNS: dict[str, list[tuple[str, str, str]]] = {
     ],
     "HearthNodeDown": [(f"hearth_peers_down{{{NODE}}}", "1x90", "0x87 1x3")],
     "HearthNodeDiffers": [(f"hearth_quarantined{{{NODE}}}", "1x90", "0x90")],
+    "HearthWarehouseDamaged": [(f"hearth_warehouse_damaged_copies{{{NODE}}}", "1x90", "0x90")],
     "HearthNodeBehind": [
         (f"hearth_committed_index{{{NODE}}}", "5000x90", "5000x90"),
         (f"hearth_applied_index{{{NODE}}}", "3000x90", "4900x90"),
