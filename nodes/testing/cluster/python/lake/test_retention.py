@@ -16,13 +16,13 @@ from adbc_driver_manager import OperationalError
 from api_client import EAST, POLICY, Api, load_district, sos
 from command_results import done
 from conftest import Dev, connect
+from flight_sql import in_utc
 from lakes import BUCKET, Nodes, store
 from launcher import until
 from node import Node
 from payout_steps import NEXT, NOW
 from plain_http import lines, post
 from scheduled_backups import backup, listed
-from flight_sql import in_utc
 from secure_cluster import secure_cluster
 from shim import shifted_clock
 
