@@ -36,13 +36,13 @@ macro_rules! commands {
         }
 
         /// The position of each command, which is its number in the log.
-        #[derive(Clone, Copy, PartialEq)]
-        pub(super) enum Position {
+        #[allow(dead_code, reason = "the other variants number the one that is read")]
+        enum Position {
             $($name,)*
         }
 
         /// By position, the level from which a command may be written.
-        pub(super) const LEVELS: &[(Position, Level)] = &[$((Position::$name, Level::$level),)*];
+        pub(super) const LEVELS: &[Level] = &[$(Level::$level,)*];
 
         impl Command {
             pub fn is_repeatable(&self) -> bool {
@@ -54,143 +54,147 @@ macro_rules! commands {
     };
 }
 
-// A command keeps its position for ever, so new ones go to the end. `AgreeOn` may stand in a log of any level,
-// because it is proposed only once all nodes know it.
+// A command keeps its position for ever, so new ones go to the end. `FIRST` marks those that are
+// written before the nodes have agreed on `V1`.
 commands! {
-    FIRST REPEATABLE IngestEvents { events: Vec<Event> },
+    V1 REPEATABLE IngestEvents { events: Vec<Event> },
     /// Rows of a reference table in the encoding of [`schema::table::encode_row`].
-    FIRST ONCE UpsertRows { table: String, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
-    FIRST ONCE SetRules(Never),
-    FIRST ONCE RegisterModel(Never),
-    FIRST ONCE ChangeModel(Never),
+    V1 ONCE UpsertRows { table: String, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
+    V1 ONCE SetRules(Never),
+    V1 ONCE RegisterModel(Never),
+    V1 ONCE ChangeModel(Never),
     /// Scores of these residents from features at `read_index`; who is not scored was not scorable.
-    FIRST REPEATABLE RecordScores { residents: Vec<String>, read_index: u64, scores: Vec<ScoreRecord> },
-    FIRST ONCE ActOnAlert(Never),
-    FIRST ONCE RecordDecision(Box<DecisionRecord>),
+    V1 REPEATABLE RecordScores { residents: Vec<String>, read_index: u64, scores: Vec<ScoreRecord> },
+    V1 ONCE ActOnAlert(Never),
+    V1 ONCE RecordDecision(Box<DecisionRecord>),
     /// Lets the log's clock move, so that timers fire when nothing else happens.
     FIRST REPEATABLE Tick,
     /// Carried out the first time only; a repeat of the same id gets the first answer.
-    FIRST REPEATABLE Once { id: u128, command: Box<Self> },
+    V1 REPEATABLE Once { id: u128, command: Box<Self> },
     /// Every node hashes its state as it is after this entry; the voters' word decides.
-    FIRST REPEATABLE CheckState { voters: BTreeSet<u64> },
+    V1 REPEATABLE CheckState { voters: BTreeSet<u64> },
     /// What one node held at a check.
-    FIRST REPEATABLE ReportState { node: u64, index: u64, digest: Digest },
-    FIRST ONCE PushModel(Box<ModelPush>),
+    V1 REPEATABLE ReportState { node: u64, index: u64, digest: Digest },
+    V1 ONCE PushModel(Box<ModelPush>),
     /// What one node found when it validated a version.
-    FIRST REPEATABLE ReportModel(Box<ModelReport>),
-    FIRST ONCE StepModel(Box<ModelStep>),
+    V1 REPEATABLE ReportModel(Box<ModelReport>),
+    V1 ONCE StepModel(Box<ModelStep>),
     /// What one node has compared in shadow since its last word.
-    FIRST ONCE CompareModel { name: String, version: String, compared: Compared },
-    FIRST ONCE RecordReview(Box<ReviewRecord>),
+    V1 ONCE CompareModel { name: String, version: String, compared: Compared },
+    V1 ONCE RecordReview(Box<ReviewRecord>),
     /// What became of it, and the groups of whom it is about, by column and value.
-    FIRST ONCE RecordOutcome { observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
+    V1 ONCE RecordOutcome { observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
     /// What a node counted of its scores since it last said so.
-    FIRST ONCE RecordWatch(Vec<WatchDelta>),
+    V1 ONCE RecordWatch(Vec<WatchDelta>),
     /// What a person does about an alert, with all that can be said of it.
-    FIRST ONCE StepCase(Box<CaseStep>),
-    FIRST ONCE SetLinkage { linkage: Box<Linkage>, actor: String },
-    FIRST ONCE SetRoster { roster: Box<Roster>, actor: String },
+    V1 ONCE StepCase(Box<CaseStep>),
+    V1 ONCE SetLinkage { linkage: Box<Linkage>, actor: String },
+    V1 ONCE SetRoster { roster: Box<Roster>, actor: String },
     /// What became of notices that the leader tried to deliver.
-    FIRST REPEATABLE RecordDeliveries(Vec<Delivery>),
-    FIRST ONCE DeclareFeed(Box<FeedSpec>),
-    FIRST ONCE IngestRows(Never),
-    FIRST REPEATABLE RecordDeadLetters(Vec<DeadLetter>),
-    FIRST ONCE PushRules(Box<RulePush>),
+    V1 REPEATABLE RecordDeliveries(Vec<Delivery>),
+    V1 ONCE DeclareFeed(Box<FeedSpec>),
+    V1 ONCE IngestRows(Never),
+    V1 REPEATABLE RecordDeadLetters(Vec<DeadLetter>),
+    V1 ONCE PushRules(Box<RulePush>),
     /// A version of a feature view, as TOML.
-    FIRST ONCE PushView { text: String, author: String },
-    FIRST ONCE RetireView { name: String, version: u32, actor: String },
+    V1 ONCE PushView { text: String, author: String },
+    V1 ONCE RetireView { name: String, version: u32, actor: String },
     /// As [`Self::RecordOutcome`], with the sender's id for it.
-    FIRST ONCE RecordNamedOutcome { outcome_id: String, observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
+    V1 ONCE RecordNamedOutcome { outcome_id: String, observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
     /// What people work on or test tells nobody for a time.
-    FIRST ONCE BeginSilence(Box<SilenceWanted>),
-    FIRST ONCE EndSilence { silence_id: String, actor: String, reason: String },
-    FIRST ONCE FeedRows(Never),
+    V1 ONCE BeginSilence(Box<SilenceWanted>),
+    V1 ONCE EndSilence { silence_id: String, actor: String, reason: String },
+    V1 ONCE FeedRows(Never),
     /// Rows of a feed, how many of the same batch were refused at the door, and some of those.
-    FIRST ONCE TellRows { feed: String, rows: Vec<ToldRow>, rejected: u32, letters: Vec<DeadLetter> },
+    V1 ONCE TellRows { feed: String, rows: Vec<ToldRow>, rejected: u32, letters: Vec<DeadLetter> },
     /// Every node has said that it understands this much: from here on it may be written and decided by.
     FIRST REPEATABLE AgreeOn(Level),
     /// How other people's tables are read for a feed, in place of what was said before.
-    FEED_READINGS ONCE SetFeedReading { feed: String, reading: String },
+    V1 ONCE SetFeedReading { feed: String, reading: String },
     /// The text of a subsidy policy, which somebody else has to approve.
-    SUBSIDIES ONCE PushPolicy { text: String, author: String },
+    V1 ONCE PushPolicy { text: String, author: String },
     /// The text with this digest is in force from now on.
-    SUBSIDIES ONCE ApprovePolicy { policy: String, digest: String, actor: String },
-    SUBSIDIES ONCE WithdrawPolicy { policy: String, digest: String, actor: String, reason: String },
+    V1 ONCE ApprovePolicy { policy: String, digest: String, actor: String },
+    V1 ONCE WithdrawPolicy { policy: String, digest: String, actor: String, reason: String },
     /// What happens to an application for a subsidy, and to the grant that comes of it.
-    SUBSIDIES ONCE StepClaim(Box<ClaimStep>),
+    V1 ONCE StepClaim(Box<ClaimStep>),
     /// What happens to payouts, batches and money that is wanted back.
-    SUBSIDIES ONCE StepPayout(Box<PayoutStep>),
+    V1 ONCE StepPayout(Box<PayoutStep>),
     /// Somebody eats at a canteen.
-    SUBSIDIES ONCE DecideMeal(Box<Meal>),
-    SUBSIDIES ONCE SetCanteenRules { rules: Box<CanteenRules>, actor: String },
+    V1 ONCE DecideMeal(Box<Meal>),
+    V1 ONCE SetCanteenRules { rules: Box<CanteenRules>, actor: String },
     /// What happens to accounts, sign-ins, tokens and roles.
-    ACCOUNTS ONCE StepAccess(Box<AccessStep>),
+    V1 ONCE StepAccess(Box<AccessStep>),
     /// Who saw whom: written down before the rows leave.
-    ACCOUNTS ONCE NoteSeen(Vec<Seen>),
+    V1 ONCE NoteSeen(Vec<Seen>),
     /// Nothing says any more who these people are. Answers [`Reply::Upserted`] with how many are new.
-    SAVED ONCE Forget { keys: Vec<String>, even_unknown: bool, actor: String, reason: String },
+    V1 ONCE Forget { keys: Vec<String>, even_unknown: bool, actor: String, reason: String },
     /// What happens to a view or a report that an analyst keeps.
-    SAVED ONCE StepSaved { step: Box<SavedStep>, by: saved::By },
+    V1 ONCE StepSaved { step: Box<SavedStep>, by: saved::By },
     /// Readings of a closed month are these files from now on.
-    LAKE ONCE SealMonth(schema::lake::Seal),
+    V1 ONCE SealMonth(schema::lake::Seal),
     /// How [`Self::IngestEvents`] is written when some events have samples: these follow, each with the position of
     /// its event.
-    STREAM_SCORING REPEATABLE IngestSamples { events: Vec<Event>, samples: Vec<(usize, schema::samples::Samples)> },
-    STREAM_SCORING ONCE DeclareKind(Box<schema::DeclaredKind>),
+    V1 REPEATABLE IngestSamples { events: Vec<Event>, samples: Vec<(usize, schema::samples::Samples)> },
+    V1 ONCE DeclareKind(Box<schema::DeclaredKind>),
     /// How long raw samples are kept after their receipt.
-    STREAM_SCORING ONCE SetSampleRetention { seconds: u32 },
+    V1 ONCE SetSampleRetention { seconds: u32 },
     /// A step of the backfill that started at log index `through`.
-    STREAM_SCORING REPEATABLE Backfill { through: u64, step: features::backfill::Step },
+    V1 REPEATABLE Backfill { through: u64, step: features::backfill::Step },
     /// Scores that calls were answered with.
-    STREAM_SCORING REPEATABLE RecordServed(Vec<scores::ServedScore>),
+    V1 REPEATABLE RecordServed(Vec<scores::ServedScore>),
     /// Scores of entities of any type. It replaces [`Self::RecordScores`].
-    STREAM_SCORING REPEATABLE StoreScores(Box<scores::ScoreBatch>),
+    V1 REPEATABLE StoreScores(Box<scores::ScoreBatch>),
     /// Sets the own district, or loads holidays.
-    INTEGRITY ONCE ChangeSetting { change: crate::SettingChange, actor: String },
+    V1 ONCE ChangeSetting { change: crate::SettingChange, actor: String },
     /// Restricts the processing of a person's data, or lifts the restriction.
-    PRIVACY ONCE Restrict { key: String, lift: bool, actor: String, reason: String },
-    PRIVACY ONCE Erase(Box<schema::personal::Erasure>),
+    V1 ONCE Restrict { key: String, lift: bool, actor: String, reason: String },
+    V1 ONCE Erase(Box<schema::personal::Erasure>),
     /// Replaces the file of the same slice by one without the readings erased up to the entry `due`. Without a
     /// file: none is left to replace.
-    PRIVACY ONCE RewriteLake { due: u64, file: Option<schema::lake::LakeFile> },
+    V1 ONCE RewriteLake { due: u64, file: Option<schema::lake::LakeFile> },
     /// The position and the last error of a configured source.
-    IMPORTS REPEATABLE RecordSource { name: String, state: Box<registers::SourceState> },
+    V1 REPEATABLE RecordSource { name: String, state: Box<registers::SourceState> },
     /// Replaces waiting notices by one copy for each channel.
-    IMPORTS REPEATABLE RouteNotices(Vec<cases::Routing>),
-    IMPORTS ONCE StepVault(registers::identities::VaultStep),
+    V1 REPEATABLE RouteNotices(Vec<cases::Routing>),
+    V1 ONCE StepVault(registers::identities::VaultStep),
     /// Declares or drops a column or a table of the site's own.
-    IMPORTS ONCE ChangeSite { change: Box<schema::site::Change>, actor: String },
-    IMPORTS ONCE StepImport(Box<registers::imports::Step>),
-    BENEFITS ONCE StepCasework(Vec<claims::CaseStep>),
+    V1 ONCE ChangeSite { change: Box<schema::site::Change>, actor: String },
+    V1 ONCE StepImport(Box<registers::imports::Step>),
+    V1 ONCE StepCasework(Vec<claims::CaseStep>),
     /// Installs or removes a site's own metric definitions and reports.
-    METRICS ONCE StepPack(Box<saved::PackStep>),
-    DESK ONCE StepDesk(Box<crate::DeskStep>),
+    V1 ONCE StepPack(Box<saved::PackStep>),
+    V1 ONCE StepDesk(Box<crate::DeskStep>),
     /// Sets a period, places or releases a hold, or deletes what is due. `by` begins its entry of the audit log.
-    RETENTION ONCE StepRetention { step: Box<crate::RetentionStep>, by: Box<Seen> },
+    V1 ONCE StepRetention { step: Box<crate::RetentionStep>, by: Box<Seen> },
     /// A district's publications, handovers and answers to offers. `by` begins its entry of the audit log.
-    CITY ONCE StepCity { step: Box<crate::city::CityStep>, by: Box<Seen> },
+    V1 ONCE StepCity { step: Box<crate::city::CityStep>, by: Box<Seen> },
     /// [`Self::StoreScores`] with the basis of each score.
-    ATTRIBUTION REPEATABLE StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
+    V1 REPEATABLE StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
     /// [`Command::DeclareKind`] of a kind whose readings belong to the wearer.
-    ATTRIBUTION ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
-    ATTRIBUTION ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
-    ATTRIBUTION ONCE SetListAnswers { list: String, toml: String },
+    V1 ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
+    V1 ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
+    V1 ONCE SetListAnswers { list: String, toml: String },
     /// Connects a sender with settings that the vault has encrypted. Without settings, it is removed.
-    DEVICES ONCE SetSender { name: String, sealed: Option<Vec<u8>> },
+    V1 ONCE SetSender { name: String, sealed: Option<Vec<u8>> },
     /// What one node has counted of a source since its last report.
-    DEVICES ONCE RecordSourceProgress { name: String, progress: Box<registers::SourceProgress> },
+    V1 ONCE RecordSourceProgress { name: String, progress: Box<registers::SourceProgress> },
     /// These covers are in force, which ends the acknowledgement of their loss.
-    DEVICES REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
+    V1 REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
     /// Somebody accepts that these covers are missing.
-    DEVICES ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
+    V1 ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
     /// [`Self::ReportModel`] with the memory and time that the node measured.
-    DEVICES REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
-    DEVICES ONCE StepCheckIn(Box<crate::CheckInStep>),
+    V1 REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
+    V1 ONCE StepCheckIn(Box<crate::CheckInStep>),
     /// Whether watches are recorded as one event a minute and the samples around suspected impacts.
-    DEVICES ONCE SetSampleSummaries(bool),
+    V1 ONCE SetSampleSummaries(bool),
     V2 REPEATABLE ReportUnreadable(Vec<crate::UnreadableMessage>),
     /// [`Self::StepCase`] with the revision of the case on which the step was decided.
     V2 ONCE StepSeenCase(Box<CaseStep>, u32),
+    /// Begins a new cluster at this level, with the rules and settings of a new one. Any other cluster ignores it.
+    FIRST REPEATABLE Found(Level),
+    /// Rows of a bulk load, of which only the key and the `columns` count, one bit each.
+    V2 ONCE LoadRows { table: String, columns: u64, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
 }
 
 /// What a command answers.

@@ -40,7 +40,7 @@ pub(crate) fn enforce(state: &State, command: &mut Command) -> Result<(), Refusa
                 Ok(())
             }
             // Rows stay in their history, but the vault has none.
-            Step::Undo { id } => {
+            Step::Undo { id } | Step::UndoIdentities { id, .. } => {
                 let keys = state.registers.imports.identities_to_undo(*id);
                 let is_meant = |held: &str| !with_duplicates(state, held).is_disjoint(&keys);
                 if keys.is_empty() {

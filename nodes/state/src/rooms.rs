@@ -116,19 +116,35 @@ impl State {
         triage_of(&self.monitor.rules)
     }
 
-    /// Agreed levels stay: a node that does not know them cannot come back.
-    pub(crate) fn agree_on(&mut self, at: At, level: Level) {
-        // A sender may be quicker than the first agreement of a new cluster.
-        let is_new = self.level == Level::FIRST && (self.events_total == 0 || at.index < 32);
-        if level >= Level::DEVICES && is_new {
+    /// Begins a new cluster. A repeat changes nothing.
+    pub(crate) fn found(&mut self, at: At, level: Level) {
+        if self.level > Level::FIRST {
+            return;
+        }
+        if level >= Level::DEVICES {
             self.monitor.initialize(self.features.kinds());
             self.features.samples_mut().summaries.set_enabled(true);
         }
-        if level >= Level::V2 && is_new {
+        if level >= Level::V2 {
             self.desk.founded_us = Some(at.time_us);
-        } else if level >= Level::V2 && level > self.level {
+        }
+        self.rise_to(at, level);
+    }
+
+    /// Agreed levels stay: a node that does not know them cannot come back.
+    pub(crate) fn agree_on(&mut self, at: At, level: Level) {
+        // Version 1.1 had no founding command, and took an early or eventless first agreement for it.
+        let is_first = self.level == Level::FIRST && (self.events_total == 0 || at.index < 32);
+        if level == Level::V1 && is_first {
+            return self.found(at, level);
+        }
+        if level >= Level::V2 && level > self.level {
             self.monitor.follow_program(at, self.features.kinds());
         }
+        self.rise_to(at, level);
+    }
+
+    fn rise_to(&mut self, at: At, level: Level) {
         self.level = self.level.max(level);
         self.monitor.conditions.states_mut().is_enabled = self.level >= Level::DEVICES;
         super::samples::advance(self, at);
@@ -163,6 +179,7 @@ impl State {
             self.cases.keep_all(at, &mut self.changes);
         }
         let previous = Level(std::mem::replace(&mut self.registers.level, self.level.0));
+        self.registers.share_departments();
         if self.level >= Level::STREAM_SCORING && previous < Level::STREAM_SCORING {
             crate::derived_rows::seed(self);
         }

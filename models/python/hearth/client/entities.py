@@ -48,7 +48,8 @@ class Entity:
         return by_attribute(self, column)  # type: ignore[no-any-return]
 
     def load(self, frame: Frame, *, time: Optional[Time] = None, key: Optional[str] = None) -> Receipt:
-        """Adds or changes rows. A row holds from its `time` on, and without one for all time.
+        """Adds or changes rows. A row holds from its `time` on. Without one, a first value holds for all time and a
+        changed one from now.
 
         Columns that the frame lacks keep their values, and an empty cell clears one. A table of your own gets the
         columns that are new.
@@ -91,7 +92,7 @@ class Entity:
             raise HearthError('a view needs features, as in view(heat=events.heat.mean("1h"))')
         wanted = {"name": name or self._name, "entity": self._entity, **definition(features, self._reach)}
         declared = view_store.declare(self._session.cluster, wanted, self._session.user)
-        if getattr(declared, "warning", ""):  # Older nodes have no such field.
+        if declared.warning:
             warn(declared.warning)
         return View(self._session, declared)
 

@@ -9,8 +9,10 @@ pub(crate) use upload::preview_load;
 
 use crate::alerts::protection::Confirmation;
 use crate::args::Remote;
+use crate::terminal::harmless::on_a_line;
 use crate::terminal::output::{Failure, Format};
 use crate::terminal::paging::{collect, say_left_out};
+use crate::terminal::question::{confirm, is_interactive};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use client::{Client, ClientError, feeds_client, imports_client};
@@ -48,9 +50,12 @@ enum ImportCommand {
     },
     /// Shows the receipt of an import
     Show { id: u64 },
-    /// Reverts an import, a feed load, a review decision or a merge
+    /// Reverts an import, a feed load, a review decision or a merge, after showing what that does
     Undo {
         id: u64,
+        /// Only shows what it would do
+        #[arg(long, conflicts_with = "yes")]
+        check: bool,
         #[command(flatten)]
         confirmation: Confirmation,
     },
@@ -98,7 +103,14 @@ pub(crate) async fn run(args: ImportArgs) -> anyhow::Result<()> {
             say_left_out(left_out);
         }
         ImportCommand::Show { id } => print::receipt(&receipt(&client, id).await?, format),
-        ImportCommand::Undo { id, confirmation } => {
+        ImportCommand::Undo { id, check: true, .. } => {
+            let checked = check_undo(&client, id).await?;
+            print::receipt(&checked, format);
+            for it in &checked.uncovered {
+                eprintln!("hearth: warning: uncovered: {}", on_a_line(&it.summary));
+            }
+        }
+        ImportCommand::Undo { id, confirmation, .. } => {
             print::receipt(&undo(&client, id, confirmation).await?, format);
         }
         ImportCommand::Unmerge { id, confirmation } => {
@@ -139,13 +151,30 @@ async fn receipt(client: &Client, id: u64) -> anyhow::Result<ImportReceipt> {
     found.with_context(|| format!("there is no import {id}"))
 }
 
+async fn check_undo(client: &Client, id: u64) -> anyhow::Result<ImportReceipt> {
+    let request = UndoImportRequest { id, check: true, ..UndoImportRequest::default() };
+    let checked = client.call_within(DEADLINE, move |channel| async move {
+        Ok(imports_client(channel).undo(request).await?.into_inner())
+    });
+    Ok(checked.await?)
+}
+
 async fn undo(
     client: &Client,
     id: u64,
     confirmation: Confirmation,
 ) -> anyhow::Result<ImportReceipt> {
+    if !confirmation.yes {
+        let checked = check_undo(client, id).await?;
+        print::undo_preview(&checked);
+        // An undo that uncovers a danger is asked about below.
+        if is_interactive() && checked.uncovered.is_empty() {
+            confirm()?;
+        }
+    }
     let send = |accept_uncovered: bool| {
-        let request = UndoImportRequest { id, ask_first: !accept_uncovered, accept_uncovered };
+        let request =
+            UndoImportRequest { id, ask_first: !accept_uncovered, accept_uncovered, check: false };
         client.call_within(DEADLINE, move |channel| async move {
             Ok(imports_client(channel).undo(request).await?.into_inner())
         })

@@ -50,6 +50,11 @@ impl SealedIdentity {
         self.parts().1
     }
 
+    /// Differs whenever the entry was sealed anew.
+    pub fn digest(&self) -> u64 {
+        xxhash_rust::xxh3::xxh3_64(&self.0)
+    }
+
     fn tags(&self) -> impl Iterator<Item = u32> {
         self.parts().0.1.as_chunks().0.iter().copied().map(u32::from_le_bytes)
     }

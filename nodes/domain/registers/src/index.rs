@@ -184,7 +184,7 @@ mod tests {
         let columns = (1..cells.len()).fold(0, |bits, at| bits | 1 << at);
         let said = Version { time_us: 1, seq: 1, feed: 0 };
         for version in [said, said.taking_back()] {
-            let write = Write { cells: &cells, columns, version, released: &[] };
+            let write = Write { cells: &cells, columns, version, released: &[], corrections: None };
             rows.merge(table, &write, &[]).unwrap();
         }
         assert!(rows.take_back(table, key.as_bytes()).is_some());

@@ -74,6 +74,9 @@ pub use writer::{Follower, Writer};
 use schema::{At, Changes};
 use std::collections::BTreeSet;
 
+/// From this level on a row keeps what lists have repeated, and an undo keeps what they have confirmed.
+const V2: u32 = 19;
+
 /// Everything that came from departments.
 #[derive(Clone, Debug, Default)]
 pub struct Registers {
@@ -106,6 +109,14 @@ impl Registers {
         let older =
             schema::civil::table(table).filter(|it| it.width_at(self.level) < it.columns.len());
         older.map_or(u64::MAX, |table| feeds::bit(table.original_width()).wrapping_sub(1))
+    }
+
+    /// Lets whoever has only the rows name the source of a value. Applications store it, so it waits for the level.
+    pub fn share_departments(&mut self) {
+        if self.level >= V2 {
+            self.rows.departments =
+                self.feeds.departments().into_iter().map(str::to_owned).collect();
+        }
     }
 
     /// Whoever changes rows in an entry.

@@ -243,6 +243,33 @@ impl Past {
         }
     }
 
+    /// The columns of a row that have a value from exactly this time on.
+    pub(crate) fn columns_from(&self, table: &Table, row: &[Cell], from_us: i64) -> u64 {
+        let values = self.key_of(table, row).map_or(&[][..], |it| self.by_id(it.0).values);
+        values.iter().filter(|it| it.from_us == from_us).fold(0, |all, it| all | bit(it.column))
+    }
+
+    /// Removes the values of an undone list that a later list has replaced by others. Returns whether there were any.
+    pub(crate) fn retract(
+        &mut self,
+        table: &Table,
+        row: &[Cell],
+        is_undone: &dyn Fn(usize, &DatedCell) -> bool,
+    ) -> bool {
+        let Some((id, key)) = self.key_of(table, row) else { return false };
+        let known = self.by_id(id).values;
+        let kept = known.iter().enumerate().filter(|(at, it)| {
+            let next = known.get(at + 1).filter(|next| next.column == it.column);
+            next.is_none_or(|next| next.cell == it.cell) || !is_undone(it.column, it)
+        });
+        let kept: Vec<DatedCell> = kept.map(|it| it.1.clone()).collect();
+        let has_changed = kept.len() < known.len();
+        if has_changed {
+            self.store(table, (id, &key), kept);
+        }
+        has_changed
+    }
+
     pub(crate) fn remove(&mut self, table: &Table, row: &[Cell]) {
         if let Some((id, key)) = self.key_of(table, row) {
             self.first_us.remove(&id);

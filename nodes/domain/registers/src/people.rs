@@ -74,7 +74,7 @@ impl<'a> Population<'a> {
     }
 
     /// Whether somebody is said to live with others. A roster lists only the old, so those may have no row.
-    pub(crate) fn has_housemates(self, resident: &str) -> bool {
+    pub fn has_housemates(self, resident: &str) -> bool {
         static UNKNOWN: LazyLock<Vec<String>> =
             LazyLock::new(|| dictionary::spellings("resident", "living", "unknown"));
         let living = self.living(resident);

@@ -32,6 +32,8 @@ pub struct Rows {
     pub(crate) links: crate::links::Links,
     /// Parsed from the rows of `site_table`.
     pub(crate) site: Arc<schema::site::Site>,
+    /// By the numbers of their feeds; see [`crate::Registers::share_departments`].
+    pub(crate) departments: Arc<[String]>,
     /// Stored in a section of its own.
     pub past: crate::Past,
 }
@@ -48,6 +50,7 @@ impl Default for Rows {
             upkeep: crate::upkeep::Upkeep::default(),
             links: crate::links::Links::default(),
             site: Arc::default(),
+            departments: Arc::default(),
             past: crate::Past::default(),
         }
     }

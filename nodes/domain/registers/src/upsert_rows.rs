@@ -1,13 +1,25 @@
 //! Department rows into the reference tables.
 
 use crate::erasure::OF_ERASED;
+use crate::feeds::{Bulk, Corrections};
 use crate::history::key_text;
 use crate::{DeadLetter, Writer, past};
 use schema::table::{Cell, Mode, RowError, Table, decode_into};
 use schema::{Refusal, civil};
 
 impl Writer<'_> {
+    /// Whole rows, as the cluster itself writes them, and as loads did up to version 1.1.
     pub fn upsert_rows(&mut self, table: &str, rows: &[Vec<u8>]) -> Result<u32, Refusal> {
+        self.load_rows(table, None, rows)
+    }
+
+    /// Merges the `columns` of a bulk load's rows, one bit each, and returns how many rows have changed.
+    pub fn load_rows(
+        &mut self,
+        table: &str,
+        columns: Option<u64>,
+        rows: &[Vec<u8>],
+    ) -> Result<u32, Refusal> {
         let Some(table) = civil::table(table).filter(|table| table.mode == Mode::Reference) else {
             let said = format!(
                 "{table:?} is not a reference table: its rows come from the cluster itself"
@@ -23,6 +35,10 @@ impl Writer<'_> {
             table.check(&row).and_then(|()| table.check_key(&row)).map_err(invalid)?;
             self.registers.rows.site().check_row(table, &row).map_err(Refusal::Invalid)?;
         }
+        let bulk = columns.map(|columns| {
+            let corrections = Corrections::agreed(self.registers, table).unwrap_or_default();
+            Bulk { table, columns, now_us: self.at.time_us, corrections }
+        });
         let mut changed = 0;
         for bytes in rows {
             // To decode a row again takes less than the memory to keep them all.
@@ -30,6 +46,7 @@ impl Writer<'_> {
             let key = table.key_of(&row).map_err(invalid)?;
             // A load that does not know wearers and rooms keeps them, unless the device moves to another dwelling.
             if table.name == "device"
+                && bulk.is_none()
                 && let Some(stored) = self.registers.rows.get(table.name, &key)
                 && stored.get(1) == row.get(1)
             {
@@ -43,8 +60,18 @@ impl Writer<'_> {
             self.registers.forgotten.blank(table, &mut row);
             self.announce_row(table, &row);
             let was_taken_back = self.put_back_by(table, &key);
-            // Whoever writes past the feeds leaves their stamps: what is older stays older.
-            if self.registers.rows.put(table, &row, &key, None).unwrap_or(false) || was_taken_back {
+            let (mut behind, mut is_shown_anew) = (None, true);
+            if let Some(bulk) = &bulk
+                && let Some(mut standing) = self.registers.rows.standing(table, &key)
+            {
+                let before = standing.row.clone();
+                bulk.merge(&mut standing, &row).map_err(invalid)?;
+                behind = standing.behind().ok().filter(|_| !standing.stamps.is_empty());
+                (is_shown_anew, row) = (standing.row != before, standing.row);
+            }
+            let is_put =
+                self.registers.rows.put(table, &row, &key, behind.as_deref()).unwrap_or(false);
+            if (is_put && is_shown_anew) || was_taken_back {
                 self.learn_row(table, &row);
                 self.changes.upsert(table, &row);
                 changed += 1;

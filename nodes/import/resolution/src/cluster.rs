@@ -20,9 +20,6 @@ pub trait Cluster {
     /// The id and the name of each policy.
     fn policies(&self) -> &[(String, String)];
 
-    /// The level that all nodes have agreed on.
-    fn level(&self) -> u32;
-
     /// A key made of the prefix and a keyed hash of the text. It never changes.
     fn pseudonym(&self, prefix: &str, text: &str) -> String;
 
@@ -30,6 +27,12 @@ pub trait Cluster {
     fn key_of(&self, document: &Document) -> String;
 
     fn identity(&self, key: &str) -> Option<Identity>;
+
+    /// The number by which identities name this import as their source.
+    fn import_number(&self) -> u64;
+
+    /// Whether a resident's value of this column came from an earlier list of the plan.
+    fn is_from_plan(&self, resident: &str, column: &str, plan: &str) -> bool;
 
     /// The day of the newest roster that has this person, counted from 1970.
     fn roster_day(&self, key: &str) -> Option<i64>;

@@ -5,7 +5,6 @@ use crate::entry::{Entry, Outcome};
 use crate::identify::names_agree;
 use crate::{World, wearers};
 use recognition::ListKind;
-use schema::civil;
 use schema::table::Cell;
 
 /// Adds the home and the wearer to the entry of a device.
@@ -39,14 +38,6 @@ pub(crate) fn complete(
         }
     }
     wearers::assign(world, entry, &stored, batch)?;
-    if let Some(table) = civil::table("device") {
-        let width = Some(table.width_at(world.cluster.level()));
-        let values = &mut Record::among(&mut entry.records, "device").values;
-        let unknown = values.extract_if(.., |it| table.position(it.0) >= width);
-        if unknown.filter(|it| it.1 != Cell::Null).count() > 0 {
-            batch.warn(entry.line, "left out the wearer and the room: import the list again when all nodes are upgraded");
-        }
-    }
     Ok(())
 }
 

@@ -11,9 +11,6 @@ use schema::calendar::Day;
 use schema::identity::{self, CitizenNumber, Document, Identity};
 use schema::table::Cell;
 
-/// From this level on, the vault keeps whose an account is.
-const HOLDERS_LEVEL: u32 = 17;
-
 /// Who somebody is, by a list or by the cluster.
 #[derive(Clone, Default)]
 pub(crate) struct Description {
@@ -98,12 +95,6 @@ impl<'a> Entry<'a> {
             regions::locate(line, &mut Record::new("building", &[]))?;
         }
         self.read_certificate(warnings)?;
-        let identity = &mut self.described.identity;
-        if identity.account_name() != identity.name && world.cluster.level() < HOLDERS_LEVEL {
-            identity.clear_account();
-            warnings
-                .push("left out somebody else's account, until all nodes are upgraded".to_owned());
-        }
         if states::stays_in_district(world, line) {
             return Err(
                 "the destination is a known street: a roster moves people within the district"

@@ -7,7 +7,7 @@ use crate::{Candidate, Decision, Review, World};
 use linkage::Link;
 use recognition::ListKind;
 use schema::calendar::Day;
-use schema::identity::{CitizenNumber, Document, mask_document, mask_name};
+use schema::identity::{CitizenNumber, Document, Identity, ListSource, mask_document, mask_name};
 use std::collections::{HashMap, HashSet};
 
 const RESEMBLES: &str = "the row resembles a known person, but not enough to be sure";
@@ -304,7 +304,9 @@ impl Matcher<'_, '_, '_> {
         } else if line.kind() != ListKind::Roster {
             self.batch.warn(line, "added, although no roster has this person");
         }
-        described.identity.drop_own_holder();
+        let listed = std::mem::take(&mut described.identity);
+        described.identity = Identity { email: listed.email.clone(), ..Identity::default() };
+        described.identity.take_listed(&listed, self.source(at), |_| true);
         let person = self.world.people.add(&key, described);
         self.lookalikes.add(person, &self.entries[at].described.identity, self.entries[at].home);
         self.world.people.all[person].is_changed = true;
@@ -404,23 +406,28 @@ impl Matcher<'_, '_, '_> {
         if names[0] != names[1] && names.iter().all(|it| !it.is_empty() && !it.contains('*')) {
             self.batch.warn(line, "the person is known under another spelling of the name");
         }
-        let account = &listed.identity.bank_account;
-        if known.closed_accounts.contains(account) {
-            self.batch.warn(line, "left out an account that the bank has reported closed");
-        } else if !account.is_empty()
-            && !known.bank_account.is_empty()
-            && *account != known.bank_account
-        {
-            self.batch.warn(line, "replaces the person's bank account");
-        }
+        let (account, former) = (&listed.identity.bank_account, known.bank_account.clone());
+        let is_closed = known.closed_accounts.contains(account);
         let corrects =
             first == at && line.kind() == ListKind::Roster && !self.entries[at].is_outdated;
-        self.world.people.learn(
-            person,
-            listed,
-            corrects,
-            self.world.lists_done + line.list.position,
-        );
+        let (list, source) = (self.world.lists_done + line.list.position, self.source(at));
+        self.world.people.learn(person, listed, corrects, list, source);
+        let now = &self.world.people.all[person].described.identity.bank_account;
+        if is_closed {
+            self.batch.warn(line, "left out an account that the bank has reported closed");
+        } else if !account.is_empty() && account != now {
+            self.batch.warn(
+                line,
+                "left out bank_account, since what staff have recorded later stays in force",
+            );
+        } else if !former.is_empty() && former != *now {
+            self.batch.warn(line, "replaces the person's bank account");
+        }
+    }
+
+    fn source(&self, at: usize) -> ListSource {
+        let plan = xxhash_rust::xxh3::xxh3_64(self.entries[at].line.list.plan.name.as_bytes());
+        ListSource { import: self.world.cluster.import_number(), plan: plan as u32 }
     }
 
     /// In what two lines about one person contradict each other.

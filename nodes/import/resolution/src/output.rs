@@ -4,13 +4,15 @@ use schema::identity::Identity;
 use schema::table::Table;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What one source table gives. Only `identities` holds identifiers in clear.
+/// What one source table gives. Only `identities` and `confirmed` hold identifiers in clear.
 #[derive(Debug, Default)]
 pub struct Resolved {
     /// Referenced tables come first.
     pub tables: Vec<TableRows>,
     /// By key: new and changed identities, complete with what the vault already had.
     pub identities: Vec<(String, Identity)>,
+    /// Identities in which nothing changes but who has stated them.
+    pub confirmed: Vec<(String, Identity)>,
     pub reviews: Vec<Review>,
     pub rejected: Vec<Remark>,
     /// About rows that were taken.

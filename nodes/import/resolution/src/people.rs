@@ -4,7 +4,7 @@ use crate::Cluster;
 use crate::batch::Record;
 use crate::entry::{Description, Entry};
 use crate::homes::Homes;
-use schema::identity::{Document, Identity};
+use schema::identity::{Document, IdentityField, ListSource};
 use schema::personal::{DEAD, LEFT};
 use std::collections::HashMap;
 
@@ -39,6 +39,8 @@ pub(crate) struct Person {
     pub(crate) is_regrouped: bool,
     /// The first list that changed the identity.
     pub(crate) changed_by: Option<usize>,
+    /// The first list that has the person.
+    pub(crate) listed_by: Option<usize>,
 }
 
 #[derive(Default)]
@@ -181,30 +183,23 @@ impl People {
         listed: &Description,
         corrects: bool,
         list: usize,
+        source: ListSource,
     ) {
-        let Person { described: known, is_changed, changed_by, .. } = &mut self.all[person];
+        let Person { described: known, is_changed, changed_by, listed_by, .. } =
+            &mut self.all[person];
+        listed_by.get_or_insert(list);
         let (old, new) = (known.identity.clone(), &listed.identity);
         let gains_number = listed.has_valid_number && !known.has_valid_number;
         let is_reliable = listed.has_valid_number && (gains_number || new.document == old.document);
-        let take = |replaces: bool, old: &str, new: &str| {
-            if replaces || old.is_empty() { new.to_owned() } else { String::new() }
-        };
-        known.identity.update(Identity {
-            name: take(
-                (corrects && is_reliable || old.name.contains('*')) && !new.name.contains('*'),
-                &old.name,
-                &new.name,
-            ),
-            document: take(gains_number, &old.document, &new.document),
-            birth: take(is_reliable || new.birth.starts_with(&old.birth), &old.birth, &new.birth),
-            bank: new.bank.clone(),
-            account_holder: new.account_holder.clone(),
-            bank_account: new.bank_account.clone(),
-            ..Identity::default()
+        known.identity.take_listed(new, source, |field| match field {
+            IdentityField::Name => {
+                (corrects && is_reliable || old.name.contains('*')) && !new.name.contains('*')
+            }
+            IdentityField::Document => is_reliable,
+            IdentityField::Birth => is_reliable || new.birth.starts_with(&old.birth),
+            IdentityField::Phones => corrects,
+            IdentityField::Account | IdentityField::Bank | IdentityField::Holder => true,
         });
-        if corrects || old.phones.is_empty() {
-            known.identity.list_phones(&new.phones);
-        }
         if gains_number || known.is_female.is_none() {
             known.is_female = listed.is_female.or(known.is_female);
         }
@@ -212,7 +207,7 @@ impl People {
             known.has_valid_number = true;
             self.by_number.entry(new.document.clone()).or_insert(person);
         }
-        if known.identity != old {
+        if !known.identity.has_values_of(&old) {
             *is_changed = true;
             changed_by.get_or_insert(list);
         }

@@ -45,14 +45,17 @@ pub(crate) fn write<'a>(
         }
         let Effect::Ended(day) = entry.effect else { continue };
         let written = records(world, entry, person, [&ended, running]).and_then(|records| {
-            for record in records.iter().filter(|it| it.get("death_date").is_none()) {
+            // An end that is known already is confirmed, and keeps its day.
+            let is_new = |it: &&Record| it.get("status").is_some() || !is_stored(world, it);
+            for record in records.iter().filter(is_new).filter(|it| it.get("death_date").is_none())
+            {
                 // Whoever died or left did so before the first day without the benefit.
                 let before = entry.line.day(Field::Departed)?.or(day.map(|it| it - 1));
                 if let Some(day) = if record.get("status").is_some() { before } else { day } {
                     batch.write_since(entry.line, record.clone(), day)?;
                 }
             }
-            if records.is_empty() {
+            if !records.iter().any(|it| is_new(&it)) {
                 batch.warn(entry.line, "the benefit has ended, and the row changes nothing");
             }
             batch.write(entry.line, records)
@@ -61,6 +64,14 @@ pub(crate) fn write<'a>(
             batch.reject(entry.line, &reason);
         }
     }
+}
+
+/// Whether the registers have all values of a record whose first is its key.
+fn is_stored(world: &World<'_>, record: &Record) -> bool {
+    let key = record.values.first().and_then(|it| it.1.as_text()).unwrap_or_default();
+    let stored =
+        Record::of_row(record.table, world.cluster.row(record.table, key).unwrap_or_default());
+    record.values.iter().all(|(column, cell)| stored.get(column).unwrap_or(&Cell::Null) == cell)
 }
 
 fn records(
@@ -94,8 +105,8 @@ fn records(
     if !is_gone && class.is_none() {
         return Err("its reason is neither a death nor a move: a clerk decides it with `hearth claim do stop`".to_owned());
     }
-    let mut records =
-        Vec::from_iter((is_gone && person.status != Status::Dead).then_some(resident));
+    let is_taken = is_gone && (person.status != Status::Dead || is_stored(world, &resident));
+    let mut records = Vec::from_iter(is_taken.then_some(resident));
     let Some(household) = person.household else { return Ok(records) };
     let key = &people.households[household].key;
     let stored =
@@ -103,21 +114,24 @@ fn records(
     let has_class = stored
         .get("assist_class")
         .map_or(people.households[household].is_assisted, |it| it.as_text() == class);
-    if is_gone || !has_class || people.present(household).any(|it| running.contains(&it)) {
+    let has_ended = stored.text("assist_class") == "none";
+    if is_gone
+        || !(has_class || has_ended)
+        || people.present(household).any(|it| running.contains(&it))
+    {
         return Ok(records);
     }
-    if matches!(entry.effect, Effect::Ended(Some(day)) if i64::from(day) > world.cluster.local_day())
-    {
-        return Err("the end is in the future: import the row once it has come".to_owned());
-    }
     let is_household = entry.value("size").is_some() || is_head;
-    if !is_household && !people.present(household).all(|it| ended.contains(&it)) {
-        return Err(
-            "others in the household are not listed: add them, or the number of people".to_owned()
-        );
-    }
-    records.push(Record::new("household", &[("household_id", key), ("assist_class", "none")]));
-    Ok(records)
+    let obstacle = if matches!(entry.effect, Effect::Ended(Some(day)) if i64::from(day) > world.cluster.local_day())
+    {
+        "the end is in the future: import the row once it has come"
+    } else if !is_household && !people.present(household).all(|it| ended.contains(&it)) {
+        "others in the household are not listed: add them, or the number of people"
+    } else {
+        records.push(Record::new("household", &[("household_id", key), ("assist_class", "none")]));
+        return Ok(records);
+    };
+    if has_ended { Ok(records) } else { Err(obstacle.to_owned()) }
 }
 
 /// Level 0 says that there is no certificate. One of another type or level has replaced the one in the row.
@@ -127,7 +141,8 @@ fn end_certificate(world: &World<'_>, entry: &Entry<'_>, mut resident: Record) -
     let is_replaced = ["disab_type", "disab_level"]
         .iter()
         .any(|it| entry.value(it).zip(stored.get(it)).is_some_and(|(listed, held)| listed != held));
-    stored.get("disab_level").or(stored.get("disab_type")).filter(|_| !is_replaced)?;
+    let has_ended = stored.get("disab_level") == Some(&Cell::Int(0));
+    stored.get("disab_level").or(stored.get("disab_type")).filter(|_| has_ended || !is_replaced)?;
     resident.set("disab_level", Cell::Int(0));
     resident.clear("disab_type");
     Some(resident)

@@ -4,12 +4,13 @@
 #[cfg(test)]
 mod tests;
 
+use data_encoding::BASE64_NOPAD;
 use encryption::{Keyring, frame_key};
 use registers::identities::{Identities, RootSecret, SealedIdentity, SearchTag};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use ring::hmac;
 use ring::rand::{SecureRandom as _, SystemRandom};
-use schema::identity::{self, Document, FIELD_BYTES_MAX, Identity, PHONES_MAX};
+use schema::identity::{self, Document, FIELD_BYTES_MAX, Identity, IdentityField, PHONES_MAX};
 
 const VERSION: u8 = 1;
 const SEED_BYTES: usize = 16;
@@ -42,7 +43,9 @@ fn random<const N: usize>() -> Result<[u8; N], Error> {
     Ok(bytes)
 }
 
-/// Marks a former telephone among an entry's closed accounts, which older programs keep as they are.
+/// Marks the provenance among an entry's closed accounts, which version 1.1 keeps as they are.
+const PROVENANCE: &str = "by:";
+/// There, version 1.1 stored the telephones from before staff corrected them.
 const FORMER_PHONE: &str = "tel:";
 
 /// The one spelling by which a name, a number or a telephone is found.
@@ -186,8 +189,11 @@ impl Vault {
         let mut bytes = bytes.ok_or(Error::TooLong)?;
         let later =
             [&identity.bank, &identity.account_holder].into_iter().chain(&identity.closed_accounts);
-        let former = identity.former_phones.iter().map(|it| format!("{FORMER_PHONE}{it}"));
-        let later: Vec<String> = later.map(|it| it.replace('\0', "")).chain(former).collect();
+        let mut later: Vec<String> = later.map(|it| it.replace('\0', "")).collect();
+        if !identity.provenance.is_empty() {
+            let stated = postcard::to_stdvec(&identity.provenance).map_err(|_| Error::TooLong)?;
+            later.push([PROVENANCE, &BASE64_NOPAD.encode(&stated)].concat());
+        }
         bytes.extend(later.join("\0").trim_end_matches('\0').bytes());
         let ciphertext = self.encrypt(key, bytes)?;
         let mut tags = vec![self.fingerprint(identity).unwrap_or_default()];
@@ -201,10 +207,23 @@ impl Vault {
         let mut later =
             later.split(|it| *it == 0).map(|it| String::from_utf8_lossy(it).into_owned());
         let [bank, account_holder] = [(); 2].map(|()| later.next().unwrap_or_default());
-        let (former, closed_accounts): (Vec<_>, _) =
-            later.partition(|it| it.starts_with(FORMER_PHONE));
-        let former_phones = former.iter().map(|it| it.replace(FORMER_PHONE, "")).collect();
-        Ok(Identity { bank, account_holder, closed_accounts, former_phones, ..identity })
+        let (mut identity, mut former) =
+            (Identity { bank, account_holder, ..identity }, Vec::new());
+        for text in later {
+            if let Some(stated) = text.strip_prefix(PROVENANCE) {
+                let stated = BASE64_NOPAD.decode(stated.as_bytes()).map_err(|_| Error::Damaged)?;
+                identity.provenance = postcard::from_bytes(&stated).map_err(|_| Error::Damaged)?;
+            } else if let Some(phone) = text.strip_prefix(FORMER_PHONE) {
+                former.push(phone.to_owned());
+            } else {
+                identity.closed_accounts.push(text);
+            }
+        }
+        if !former.is_empty() {
+            let before = Identity { phones: former, ..identity.clone() };
+            identity.note_corrected(before, &[IdentityField::Phones]);
+        }
+        Ok(identity)
     }
 
     pub fn get(&self, identities: &Identities, key: &str) -> Result<Option<Identity>, Error> {

@@ -1,4 +1,4 @@
-//! Bulk loads over Flight. A department's rows become rows of its own feeds, so other columns keep their values.
+//! Bulk loads over Flight. A department's rows become rows of its own feeds. Absent columns keep their values.
 
 use super::door::await_added_columns;
 use crate::IngestApi;
@@ -26,21 +26,41 @@ pub async fn load(
     let mut rows = crate::redaction::mask_rows(table, rows)?;
     super::places::pad_codes(api, table, &mut rows)?;
     let loaded = if current().may_send_any_feed() {
-        // Added columns that were sent empty clear their values; those that were left out do not.
-        if columns >> table.original_width() != 0
-            && api.replica.machine().read().level().knows_all_of(table)
-        {
-            super::places::rewrite(&mut rows, |cells| {
-                table.pad(cells);
-                Ok(())
-            })?;
-        }
-        let command = Command::UpsertRows { table: table.name.to_owned(), rows };
+        let name = table.name.to_owned();
+        let command = if api.replica.machine().read().level() >= state::Level::V2 {
+            Command::LoadRows { table: name, columns, rows }
+        } else {
+            // Until an upgrade is finished, nodes take whole rows.
+            complete(api, table, columns, &mut rows)?;
+            Command::UpsertRows { table: name, rows }
+        };
         api.commit(&command).await.map(|(index, _)| index)
     } else {
         load_into_feeds(api, table, columns, rows).await
     };
     loaded.map_err(for_flight)
+}
+
+/// Fills the columns that were not sent from the stored rows.
+fn complete(
+    api: &IngestApi,
+    table: &Table,
+    columns: u64,
+    rows: &mut Vec<Vec<u8>>,
+) -> Result<(), Status> {
+    super::places::rewrite(rows, |cells| {
+        if columns >> table.original_width() != 0 {
+            table.pad(cells);
+        }
+        let key = table.key_of(cells).ok();
+        let stored = key.and_then(|it| api.replica.machine().read().rows().get(table.name, &it));
+        for (at, (cell, stored)) in cells.iter_mut().zip(stored.unwrap_or_default()).enumerate() {
+            if columns & bit(at) == 0 {
+                *cell = stored;
+            }
+        }
+        Ok(())
+    })
 }
 
 /// Flight clients retry UNAVAILABLE only.

@@ -5,8 +5,8 @@ use super::{for_flight, ingested};
 use crate::IngestApi;
 use authorization::caller::{anybody, current, within};
 use registers::FeedSpec;
+use registers::feeds::ALL_TIME_US;
 use schema::calendar::DAY_US;
-use schema::event::TIME_MIN_US;
 use schema::site::{self, SiteTable};
 use schema::table::Cell;
 use serde_json::{Map, Value, json};
@@ -16,8 +16,6 @@ use warehouse::Ingested;
 
 /// The department, and the beginning of the name, of a feed that is declared for such loads.
 const FEED: &str = "flight";
-/// The first row of a key holds from then on if it has no date, so that it counts for all loaded events.
-const BEGINNING_US: i64 = TIME_MIN_US + DAY_US;
 
 pub async fn load_own(
     api: &IngestApi,
@@ -89,7 +87,7 @@ fn line(api: &IngestApi, table: &SiteTable, columns: &[String], cells: Vec<Cell>
         row.insert(name.clone(), value);
     }
     let time_us = time_us.unwrap_or_else(|| {
-        if is_new_entity(api, table, &row) { BEGINNING_US } else { api.replica.raft().now_us() }
+        if is_new_entity(api, table, &row) { ALL_TIME_US } else { api.replica.raft().now_us() }
     });
     json!({ "time_us": time_us, "row": row }).to_string()
 }

@@ -45,6 +45,8 @@ pub(super) struct Snapshot {
 pub(super) struct Absent {
     /// Each with the feed's newest version of it.
     rows: Vec<(Vec<Cell>, Version)>,
+    /// Those that an earlier list has ended, with the version of that. This one confirms it.
+    ended: Vec<(Vec<Cell>, Version)>,
     records: Vec<(String, String)>,
     listed: usize,
     /// They are devices, of which even one may be somebody's only alarm.
@@ -154,6 +156,23 @@ impl Snapshot {
         }
     }
 
+    fn is_earlier(&self, version: Version) -> bool {
+        version.seq <= self.last_seq && version.time_us <= self.time_us
+    }
+
+    /// The version by which an earlier list of the feed has ended a row that is still stored.
+    fn ended_by(&self, rows: &Rows, row: &[Cell]) -> Option<Version> {
+        let (column, ended) = match self.ending {
+            Ending::MovedAway(_) => ("status", Cell::text(MOVED)),
+            Ending::Clear(marks, _) => (*marks.first()?, Cell::Null),
+            Ending::Withdraw => return None,
+        };
+        let at = self.table.position(column).filter(|at| row.get(*at) == Some(&ended))?;
+        let stamps = rows.standing(self.table, &self.table.key_of(row).ok()?)?.stamps;
+        let version = stamps.iter().find(|it| it.columns & bit(at) != 0)?.version;
+        (version.feed_number() == self.feed && self.is_earlier(version)).then_some(version)
+    }
+
     /// `registers` have the snapshot's rows already.
     pub(super) fn find(
         &self,
@@ -173,7 +192,17 @@ impl Snapshot {
             };
             let own = versions.iter().filter(|it| it.0.feed_number() == self.feed);
             let own = own.filter(|it| is_member && marks.is_none_or(|marks| it.1 & marks != 0));
-            let Some(newest) = own.clone().map(|it| it.0).max() else { continue };
+            let Some(newest) = own.clone().map(|it| it.0).max() else {
+                if let Some(version) = self.ended_by(rows, &row).filter(|_| !is_listed(&row)) {
+                    let region = region_of(rows, table, &row).unwrap_or_default().to_owned();
+                    places
+                        .entry(region)
+                        .or_default()
+                        .ended
+                        .push((row[..table.key].to_vec(), version));
+                }
+                continue;
+            };
             let place = places
                 .entry(region_of(rows, table, &row).unwrap_or_default().to_owned())
                 .or_default();
@@ -187,6 +216,15 @@ impl Snapshot {
             }
         }
         let mut absent = covered(places, &|code| rows.regions().street(code));
+        // A withdrawn row has no place, so only a list that covers all places confirms it.
+        if matches!(self.ending, Ending::Withdraw)
+            && absent.listed > 0
+            && absent.elsewhere == 0
+            && caller.area == access::Area::Whole
+        {
+            let withdrawn = registers.tombstones.withdrawn_by(table, self.feed);
+            absent.ended.extend(withdrawn.filter(|it| self.is_earlier(it.1) && !is_listed(&it.0)));
+        }
         absent.are_devices = table.name == "device";
         let keys = absent.rows.iter().filter_map(|it| it.0[0].as_text());
         absent.records = keys.map(|key| (key.to_owned(), names(rows, key))).collect();
@@ -205,7 +243,13 @@ impl Snapshot {
             .rows
             .iter()
             .filter_map(|(key, newest)| self.end(self.table, self.ending, key, *newest));
-        let mut endings = vec![(self.table, rows.collect())];
+        // The day of an end stays.
+        let confirmed = absent.ended.iter().filter_map(|(key, version)| {
+            let mut row = self.end(self.table, self.ending, key, *version)?;
+            row.row.time_us = version.time_us;
+            Some(row)
+        });
+        let mut endings = vec![(self.table, rows.chain(confirmed).collect())];
         if let Some((table, feed)) = self.site {
             let values = absent
                 .records
@@ -314,6 +358,7 @@ impl Absent {
     fn join(&mut self, other: Self) {
         self.listed += other.listed;
         self.rows.extend(other.rows);
+        self.ended.extend(other.ended);
     }
 
     /// For a list that looks complete, and is not declared so.

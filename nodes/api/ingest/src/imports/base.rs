@@ -6,7 +6,8 @@ use authorization::caller::current;
 use authorization::status::from_raft;
 use recognition::Plan;
 use registers::Registers;
-use registers::imports::Decision;
+use registers::identities::SealedIdentity;
+use registers::imports::{Decision, Operation};
 use replica::identities::{Vault, unlock, unlock_or_create};
 use schema::Zone;
 use schema::identity::{Document, Identity};
@@ -90,6 +91,27 @@ impl Base {
         self.zone.day(self.now_us) as i32
     }
 
+    /// The writes of entries whose provenance names this import. One that is only confirmed has the stored one's
+    /// digest.
+    pub(super) fn identity_writes(
+        &self,
+        entries: Vec<(Option<u64>, SealedIdentity)>,
+    ) -> Vec<Operation> {
+        let source = resolution::Cluster::import_number(self);
+        let write = |entries: Vec<(Option<u64>, SealedIdentity)>| {
+            if self.registers.level >= state::Level::V2.0 {
+                return Operation::ListedIdentities { source, entries };
+            }
+            Operation::Identities(
+                entries.into_iter().filter(|it| it.0.is_none()).map(|it| it.1).collect(),
+            )
+        };
+        super::draft::batches(entries, |it| it.1.ciphertext().len())
+            .into_iter()
+            .map(write)
+            .collect()
+    }
+
     pub(super) fn plan(&self, name: &str) -> Option<&Plan> {
         self.plans.iter().find(|plan| plan.name == name)
     }
@@ -137,10 +159,6 @@ impl resolution::Cluster for Base {
         &self.policies
     }
 
-    fn level(&self) -> u32 {
-        self.registers.level
-    }
-
     fn site(&self) -> &Site {
         self.registers.rows.site()
     }
@@ -155,6 +173,14 @@ impl resolution::Cluster for Base {
 
     fn identity(&self, key: &str) -> Option<Identity> {
         self.vault.get(&self.registers.identities, key).ok()?.filter(|_| !self.is_hidden(key))
+    }
+
+    fn import_number(&self) -> u64 {
+        self.registers.imports.generation + 1
+    }
+
+    fn is_from_plan(&self, resident: &str, column: &str, plan: &str) -> bool {
+        super::unchanged::is_from_plan(&self.registers, resident, column, plan).unwrap_or(false)
     }
 
     fn roster_day(&self, key: &str) -> Option<i64> {

@@ -1,11 +1,10 @@
-//! Drafts an import, writes it to the log, and undoes it.
+//! Drafts an import and writes it to the log.
 
 use super::base::Base;
 use super::draft::Draft;
 use super::{Imported, internal, receipt};
 use crate::IngestApi;
 use authorization::caller::current;
-use authorization::protection::{Consent, Reviewed};
 use authorization::status::from_raft;
 use futures::StreamExt as _;
 use futures::stream::FuturesOrdered;
@@ -14,7 +13,6 @@ use raft::ReadLevel;
 use registers::imports::{Operation, Outcome, Step};
 use replica::reading::reach_level;
 use state::{Command, Level, Reply};
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, timeout_at};
@@ -58,7 +56,7 @@ pub(super) async fn catch_up(api: &IngestApi) -> Result<(), Status> {
     reached.map(drop).map_err(|error| from_raft(&error))
 }
 
-async fn await_turn(api: &IngestApi, deadline: Instant) -> Result<(), Status> {
+pub(super) async fn await_turn(api: &IngestApi, deadline: Instant) -> Result<(), Status> {
     while Instant::now() < deadline {
         catch_up(api).await?;
         let holder = {
@@ -87,7 +85,7 @@ pub(super) async fn run(
     is_check: bool,
     progress: &Progress,
 ) -> Result<Option<Imported>, Status> {
-    let agreed = api.replica.until_level(|level| level >= Level::IMPORTS).await;
+    let agreed = api.replica.until_level(|level| level >= Level::V1).await;
     agreed.map_err(|error| from_raft(&error))?;
     let (mut drafter, deadline) = (drafter, Instant::now() + TURN_WITHIN);
     let _turn = timeout_at(deadline, api.capacity.imports.acquire()).await.map_err(|_| busy())?;
@@ -133,7 +131,7 @@ pub(super) async fn run(
     }
 }
 
-async fn audit(api: &IngestApi, action: &str, id: u64) -> Result<(), Status> {
+pub(super) async fn audit(api: &IngestApi, action: &str, id: u64) -> Result<(), Status> {
     let caller = current();
     api.audit.record(&caller, caller.saw(action, &format!("import {id}"))).await
 }
@@ -142,7 +140,7 @@ async fn audit(api: &IngestApi, action: &str, id: u64) -> Result<(), Status> {
 fn lane(operation: &Operation) -> Option<(String, u64)> {
     match operation {
         Operation::Rows { feed, rows, .. } => Some((feed.clone(), rows.first()?.row.seq)),
-        Operation::Identities(_) => Some((String::new(), 0)),
+        Operation::Identities(_) | Operation::ListedIdentities { .. } => Some((String::new(), 0)),
         _ => None,
     }
 }
@@ -182,31 +180,4 @@ pub(super) async fn write(
         outcome.map_err(stopped)?;
     }
     receipt::read(api, id).await
-}
-
-/// An interrupted undo continues when it is asked for again.
-#[macros::boxed]
-pub(super) async fn undo(
-    api: &IngestApi,
-    id: u64,
-    consent: Consent,
-) -> Result<ImportReceipt, Status> {
-    let before = receipt::read(api, id).await?;
-    let (shared, command) =
-        (Arc::clone(&api.api), Command::StepImport(Box::new(Step::Undo { id })));
-    let review = tokio::task::spawn_blocking(move || Reviewed::new(&shared, command, consent));
-    let step = review.await.map_err(internal)??;
-    let uncovered = step.uncovered();
-    if step.must_ask() {
-        return Ok(ImportReceipt { uncovered, ..before });
-    }
-    audit(api, "undo_import", id).await?;
-    let deadline = Instant::now() + TURN_WITHIN;
-    loop {
-        match step.commit(api).await?.1 {
-            Reply::Import(Outcome::Unfinished) => {}
-            Reply::Import(Outcome::Conflict) => await_turn(api, deadline).await?,
-            _ => return Ok(ImportReceipt { uncovered, ..receipt::read(api, id).await? }),
-        }
-    }
 }

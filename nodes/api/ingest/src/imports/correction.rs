@@ -262,9 +262,7 @@ pub(super) async fn store(
 ) -> Result<u64, Status> {
     let mut correction_id = 0;
     if !operations.is_empty() {
-        // An older program would show the key, and would not erase it.
-        let links = !resident.is_empty()
-            && api.replica.machine().read().level() >= state::Level::ATTRIBUTION;
+        let links = !resident.is_empty();
         let lists = vec![List {
             // A receipt outlasts an erasure, so it must not say whom it is about.
             source: receipt::source_name(&if resident.is_empty() {
@@ -345,5 +343,5 @@ pub async fn undo(api: &IngestApi, id: u64, consent: Consent) -> Result<ImportRe
     if receipt::read(api, id).await?.kind != "correction" {
         return Err(invalid(format!("import {id} is no correction")));
     }
-    commit::undo(api, id, consent).await
+    super::undo::run(api, id, consent).await
 }

@@ -8,7 +8,6 @@ use super::relocation::{self, Destination, Relocation};
 use crate::IngestApi;
 use authorization::api::now;
 use authorization::caller::{check_does_casework, check_sees, current};
-use authorization::status::from_raft;
 use handlers::stored_rows::table;
 use handlers::{query, sent};
 use proto::hearth::{ChangedDevice, LifeChange, RecordChangeRequest};
@@ -18,7 +17,7 @@ use schema::calendar::Day;
 use schema::table::Cell;
 use schema::words;
 use serde::{Deserialize, Serialize};
-use state::{DeskStep, Level, State};
+use state::{DeskStep, State};
 use std::collections::BTreeSet;
 use tonic::Status;
 
@@ -296,11 +295,7 @@ pub async fn record(api: &IngestApi, request: &RecordChangeRequest) -> Result<Li
             return Err(invalid("a move needs the new address"));
         }
         "" => None,
-        address => {
-            let agreed = api.replica.until_level(|it| it >= Level::DEVICES).await;
-            agreed.map_err(|error| from_raft(&error))?;
-            Some(relocation::destination(api, resident, address, request.check).await?)
-        }
+        address => Some(relocation::destination(api, resident, address, request.check).await?),
     };
     let now_us = now(api);
     let Plan { people, operations, absences, mut answer } =

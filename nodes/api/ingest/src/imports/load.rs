@@ -15,7 +15,6 @@ use proto::hearth::{
 use registers::imports::{Header, Import, Kind, List, Operation, Outcome, Phase, Step};
 use registers::{FeedSpec, Registers};
 use schema::table::Mode;
-use state::Level;
 use tonic::Status;
 
 /// The receipt's line for a load that the caller may begin.
@@ -38,14 +37,8 @@ pub(super) async fn begin(
     request: BeginLoadRequest,
 ) -> Result<ImportReceipt, Status> {
     catch_up(api).await?;
-    let (snapshot, list) = {
-        let state = api.replica.machine().read();
-        let list = new_list(state.registers(), &request)?;
-        if state.level() < Level::IMPORTS && !request.snapshot {
-            return Ok(ImportReceipt::default());
-        }
-        (request.snapshot, list)
-    };
+    let list = new_list(api.replica.machine().read().registers(), &request)?;
+    let snapshot = request.snapshot;
     let header = Header { lists: vec![list], ..header(Kind::Load { snapshot }, &current()) };
     match propose(api, Step::Begin { header, generation: 0 }).await? {
         Outcome::Begun(id) => receipt::read(api, id).await,

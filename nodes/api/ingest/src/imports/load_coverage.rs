@@ -10,7 +10,6 @@ use authorization::write_scope::rows::region_of;
 use registers::imports::{Import, LOAD_COVERAGE_FEED as FEED, List, Operation};
 use registers::{FeedRow, Registers, ToldRow};
 use schema::table::{Cell, Table, decode_row, encode_row};
-use state::Level;
 use std::collections::{BTreeMap, BTreeSet};
 use tonic::Status;
 
@@ -30,10 +29,6 @@ pub(crate) struct Load<'a> {
 
 fn load_label(feed: &str, id: impl std::fmt::Display) -> String {
     format!("{feed} import {id}")
-}
-
-fn coverage_table(registers: &Registers) -> Option<&'static Table> {
-    schema::civil::table(TABLE).filter(|_| registers.level >= Level::DEVICES.0)
 }
 
 fn is_written_since(row: &[Cell], since_us: i64) -> bool {
@@ -92,7 +87,7 @@ pub(crate) fn of_request(
     let covered = count_rows(api, table, rows.iter().flatten());
     let left_out = count_rows(api, table, rejected.iter());
     let state = api.replica.machine().read();
-    let Some(coverage) = coverage_table(state.registers()) else { return Ok(Vec::new()) };
+    let Some(coverage) = schema::civil::table(TABLE) else { return Ok(Vec::new()) };
     // A new row, and the one that this load has already written under its key.
     let row = |[month, street, policy]: &[String; 3], label: &str| {
         let texts = [table.name, month, street, policy, label].map(Cell::text);
@@ -132,7 +127,8 @@ pub(super) fn of_finished(
     list: &List,
     now_us: i64,
 ) -> Result<Vec<Operation>, Status> {
-    let (Some(coverage), Some(feed)) = (coverage_table(registers), registers.feeds.get(&list.plan))
+    let (Some(coverage), Some(feed)) =
+        (schema::civil::table(TABLE), registers.feeds.get(&list.plan))
     else {
         return Ok(Vec::new());
     };

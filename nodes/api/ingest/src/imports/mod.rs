@@ -22,6 +22,7 @@ mod relocation;
 mod review;
 mod service;
 mod unchanged;
+mod undo;
 
 pub(crate) use files::{Input, import};
 pub(crate) use lists::is_feed_of_plan;

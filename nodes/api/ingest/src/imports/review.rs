@@ -216,11 +216,18 @@ pub(super) fn merge(base: &Base, request: &MergePeopleRequest) -> Result<Draft, 
     check_resident(base, &survivor)?;
     let mut draft = Draft::new(base, Kind::Merge)?;
     let identity = |key| base.vault.get(&base.registers.identities, key).map_err(internal);
-    if let Some(mut joined) = identity(&duplicate)? {
-        joined.update(identity(&survivor)?.unwrap_or_default());
-        draft.operations.push(Operation::Identities(vec![
-            base.vault.seal(&survivor, &joined).map_err(invalid)?,
-        ]));
+    if let Some(other) = identity(&duplicate)? {
+        let mut joined = identity(&survivor)?.unwrap_or_default();
+        let import = resolution::Cluster::import_number(base);
+        joined.take_listed(&other, schema::identity::ListSource { import, plan: 1 }, |_| false);
+        for account in other.closed_accounts {
+            joined.close_account(account);
+        }
+        if joined.email.is_empty() {
+            joined.email = other.email;
+        }
+        let entry = base.vault.seal(&survivor, &joined).map_err(invalid)?;
+        draft.operations.extend(base.identity_writes(vec![(None, entry)]));
     }
     let source = format!("{duplicate} into {survivor}");
     draft.header.lists.push(List { source, as_of_us: base.now_us, ..List::default() });

@@ -159,9 +159,12 @@ impl Imports for ImportsService {
     }
 
     async fn undo(&self, request: Request<UndoImportRequest>) -> Answer<ImportReceipt> {
-        let UndoImportRequest { id, ask_first, accept_uncovered } = request.into_inner();
+        let UndoImportRequest { id, ask_first, accept_uncovered, check } = request.into_inner();
+        if check {
+            return super::undo::check(&self.0, id).await.map(Response::new);
+        }
         let (api, consent) = (Arc::clone(&self.0), Consent::new(ask_first, accept_uncovered));
-        detached(async move { commit::undo(&api, id, consent).await }).await
+        detached(async move { super::undo::run(&api, id, consent).await }).await
     }
 
     async fn list_plans(
@@ -205,16 +208,7 @@ impl Imports for ImportsService {
     async fn merge(&self, request: Request<MergePeopleRequest>) -> Answer<ImportReceipt> {
         let request = request.into_inner();
         catch_up(&self.0).await?;
-        {
-            let state = self.0.replica.machine().read();
-            check_sees(&state, &request.duplicate)?;
-            let claims = &state.subsidies().claims;
-            if !claims.follows_corrections && claims.of(&request.duplicate).next().is_some() {
-                return Err(Status::failed_precondition(
-                    "the duplicate has subsidy applications, which cannot move until all nodes are upgraded: make it the survivor",
-                ));
-            }
-        }
+        check_sees(&self.0.replica.machine().read(), &request.duplicate)?;
         self.run(Box::new(move |base| review::merge(&base, &request).map(Some))).await
     }
 }

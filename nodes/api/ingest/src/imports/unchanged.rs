@@ -1,14 +1,13 @@
-//! A list's unchanged line never undoes what staff have recorded since.
+//! Warns of the lines of a list that would undo what staff have recorded since.
 //!
-//! The registers keep each feed's last value of a column. A list that repeats its value from before a correction does
-//! not state that column again, so its old value stays its last one until the line changes. Homes and wearers are
-//! derived from a line, so `resolution` compares those.
+//! The registers' merge keeps a corrected value. Homes, wearers, deaths and absences are derived from a line, so it
+//! is compared before they are written: here, and in `resolution`.
 
 use super::base::Base;
 use registers::Registers;
-use registers::feeds::{Origin, Version, bit};
+use registers::feeds::{Origin, Version, bit, held_columns};
 use resolution::{Remark, Resolved, Row, TableRows};
-use schema::civil::{self, WEARER, WEARING};
+use schema::civil::{self, WEARER};
 use schema::table::{Cell, Table, decode_row};
 use std::collections::BTreeMap;
 
@@ -33,6 +32,19 @@ fn stated(registers: &Registers, table: &Table, key: &[u8]) -> Vec<Stated> {
 
 fn feed_of(registers: &Registers, plan: &str, table: &str) -> Option<usize> {
     registers.feeds.get(&format!("{plan}.{table}")).map(|it| it.number.into())
+}
+
+/// See [`resolution::Cluster::is_from_plan`].
+pub(super) fn is_from_plan(
+    registers: &Registers,
+    resident: &str,
+    column: &str,
+    plan: &str,
+) -> Option<bool> {
+    let (feed, table) = (feed_of(registers, plan, "resident")?, civil::table("resident")?);
+    let (column, row) =
+        (bit(table.position(column)?), registers.rows.standing(table, resident.as_bytes())?);
+    Some(row.stamps.iter().any(|it| it.columns & column != 0 && it.version.feed_number() == feed))
 }
 
 /// The feeds of corrections and of files that only name wearers: each one's number, and its table.
@@ -117,27 +129,6 @@ pub(super) fn former_homes(registers: &Registers, resident: &str, plan: &str) ->
     since.collect()
 }
 
-/// The columns in which a row repeats a value that staff have corrected since.
-fn corrected_columns(base: &Base, plan: &str, table: &Table, cells: &[Cell]) -> Option<u64> {
-    let (registers, key) = (&base.registers, table.key_of(cells).ok()?);
-    let all = stated(registers, table, &key);
-    let mut columns = 0;
-    for corrected in all.iter().filter(|it| base.staff.wrote(it)) {
-        let (at, name) = (corrected.column, table.columns[corrected.column].name);
-        let new = cells.get(at).unwrap_or(&Cell::Null);
-        let is_derived = ["household_id", "dwelling_id"].contains(&name) || WEARING.contains(&name);
-        if is_derived || *new == corrected.cell {
-            continue;
-        }
-        let values: Vec<_> = all.iter().filter(|it| it.column == at).collect();
-        let lists = base.staff.overtaken(&values, feed_of(registers, plan, table.name), false);
-        if lists.iter().flatten().any(|it| it.cell == *new) {
-            columns |= bit(at);
-        }
-    }
-    Some(columns)
-}
-
 /// Of a row of `death_case`: the day of death, or else of the cremation.
 pub(super) fn day_of_death(cells: &[Cell]) -> Option<&Cell> {
     cells.iter().find(|it| matches!(it, Cell::Date(_)))
@@ -171,20 +162,25 @@ fn overtaken_end(base: &Base, table: &Table, cells: &[Cell]) -> Option<u64> {
         .then(|| bit(until) | bit(actor))
 }
 
-/// Takes the values that would undo a record of staff out of a list's rows, with a warning for each line.
+/// Warns of each line that would undo a record of staff, and takes out the values that the merge would not hold back.
 pub(super) fn keep_corrections(base: &Base, plan: &str, resolved: &mut Resolved) {
     let Resolved { tables, warnings, mentioned, .. } = resolved;
     for TableRows { table, rows } in tables {
         if !base.staff.has_table(table.name) && !["death_case", "absence"].contains(&table.name) {
             continue;
         }
+        let (feed, is_derived) =
+            (format!("{plan}.{}", table.name), ["death_case", "absence"].contains(&table.name));
+        let is_merged = !is_derived && base.registers.level >= state::Level::V2.0;
+        let is_of_staff = base.registers.feeds.get(&feed).is_some_and(|it| it.spec.is_of_staff());
         rows.retain_mut(|Row { source, cells, columns, deleted, .. }| {
             let cells = decode_row(cells).unwrap_or_default();
             let kept = match table.name {
                 _ if *deleted => None,
                 "death_case" => refuted_death(base, &cells),
                 "absence" => overtaken_end(base, table, &cells),
-                _ => corrected_columns(base, plan, table, &cells),
+                _ if is_of_staff => None,
+                _ => held_columns(&base.registers, &feed, table, &cells, *columns),
             };
             let Some(kept) = kept.map(|it| it & *columns).filter(|it| *it != 0) else {
                 return true;
@@ -198,7 +194,9 @@ pub(super) fn keep_corrections(base: &Base, plan: &str, resolved: &mut Resolved)
             warnings.push(Remark { source: *source, reason });
             let key = cells.first().and_then(Cell::as_text);
             mentioned.entry(table.name).or_default().extend(key.map(str::to_owned));
-            *columns &= !kept;
+            if !is_merged {
+                *columns &= !kept;
+            }
             *columns != 0
         });
     }

@@ -1,17 +1,19 @@
 /** Earlier imports, and undoing one. */
 
-import type { ReactNode } from "react";
+import { useState, type ReactNode } from "react";
+import { Button } from "react-bootstrap";
 import { Link } from "wouter";
 import type { Api } from "../../api/client";
 import { askFirst } from "../../api/protection";
 import { usePages, useRpc } from "../../api/queries";
 import { staffName } from "../../api/session";
 import { labels, t } from "../../i18n";
-import { ActionButton } from "../../ui/actions";
+import { BusyButton, useAction } from "../../ui/actions";
 import { dateTime, number } from "../../ui/format";
-import { Empty, Facts, Panel, Tag, type Tone } from "../../ui/layout";
-import { Loaded, More } from "../../ui/Loaded";
+import { Dialog, Empty, Facts, Panel, Tag, type Tone } from "../../ui/layout";
+import { Loaded, More, Problem } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
+import { Consequences } from "./Consequences";
 import { job, startOver } from "./job";
 import { Receipt, total } from "./Receipt";
 import { refuse } from "./sentences";
@@ -51,35 +53,80 @@ function sourcesOf({ lists }: ImportReceipt): string {
   );
 }
 
-export function Undo({ receipt, size }: { receipt: ImportReceipt; size?: "sm" }): ReactNode {
+function UndoneRows({ tables }: Pick<ImportReceipt, "tables">): ReactNode {
+  const titleOf = useTitles(tables.map(({ table }) => table));
+  return (
+    <Table
+      label={t("撤销后台账的变化", "What the undo changes")}
+      rows={tables}
+      columns={[
+        { title: t("台账", "Register"), cell: ({ table }) => titleOf(table) },
+        { title: t("删除", "Removed"), numeric: true, cell: ({ removed }) => number(removed) },
+        { title: t("修改", "Changed"), numeric: true, cell: ({ changed }) => number(changed) },
+        { title: t("恢复", "Brought back"), numeric: true, cell: ({ added }) => number(added) },
+      ]}
+      empty={<p className="m-0">{t("台账中没有记录会改变。", "No row of the registers changes.")}</p>}
+    />
+  );
+}
+
+/** It can be confirmed once its consequences are shown. */
+function UndoDialog({ receipt, onClose }: { receipt: ImportReceipt; onClose: () => void }): ReactNode {
   const { id } = receipt;
+  const check = useRpc("Imports/Undo", { id, check: true }, { staleTime: 0 });
+  const action = useAction();
   async function undo(): Promise<void> {
     await askFirst("Imports/Undo", { id }).catch(refuse);
+    onClose();
     if (job.get().outcome?.receipt.id === id) startOver();
   }
-  const confirm = (
-    <>
-      <p className="fw-semibold text-break">
-        {t(`第 ${id} 次：`, `Import ${id}: `)}
-        {sourcesOf(receipt) || kindLabel(receipt.kind)}
-      </p>
-      {t(
-        "它改动的数据将恢复原样，其后的改动保留。已产生的预警、补贴决定和发放不会撤回。",
-        "What it changed returns to what it was; later changes stay. Cases, decisions and payments are not reverted.",
-      )}
-    </>
+  const start = (): void => void action.run(undo, t(`第 ${id} 次导入已撤销`, `Import ${id} is undone`));
+  return (
+    <Dialog title={t("撤销", "Undo")} wide onClose={onClose}>
+      <div className="stack gap-3 mb-3">
+        <p className="fw-semibold text-break m-0">
+          {t(`第 ${id} 次：`, `Import ${id}: `)}
+          {sourcesOf(receipt) || kindLabel(receipt.kind)}
+        </p>
+        <p className="m-0">
+          {t(
+            "只撤回其后没有名单或工作人员确认过的数据，其后的改动保留。已产生的预警、补贴决定和发放不会撤回。",
+            "Only what no later list or person has confirmed is taken back. Cases, decisions and payments are not reverted.",
+          )}
+        </p>
+        <Loaded query={check}>
+          {(checked) => (
+            <>
+              {checked.uncovered.length > 0 && (
+                <p className="alert alert-danger m-0 py-2">
+                  {t("有报警设备将被删除或失去位置。", "Alarm devices would be removed, or lose their place.")}
+                </p>
+              )}
+              <UndoneRows tables={checked.tables} />
+              <Consequences receipt={checked} />
+            </>
+          )}
+        </Loaded>
+      </div>
+      {action.error !== undefined && <Problem error={action.error} />}
+      <div className="actions">
+        {check.isSuccess && check.isFetchedAfterMount && (
+          <BusyButton isBusy={action.isRunning} onClick={start}>{t("确认", "Confirm")}</BusyButton>
+        )}
+        <Button variant="secondary" onClick={onClose}>{t("取消", "Cancel")}</Button>
+      </div>
+    </Dialog>
   );
+}
+
+export function Undo({ receipt, size }: { receipt: ImportReceipt; size?: "sm" }): ReactNode {
+  const [isAsking, setAsking] = useState(false);
   return (
     receipt.can_undo && (
-      <ActionButton
-        variant="secondary"
-        size={size}
-        run={undo}
-        confirm={confirm}
-        done={t(`第 ${id} 次导入已撤销`, `Import ${id} is undone`)}
-      >
-        {t("撤销", "Undo")}
-      </ActionButton>
+      <>
+        <Button variant="secondary" size={size} onClick={() => setAsking(true)}>{t("撤销", "Undo")}</Button>
+        {isAsking && <UndoDialog receipt={receipt} onClose={() => setAsking(false)} />}
+      </>
     )
   );
 }

@@ -1,5 +1,6 @@
 //! The difference between two states of a row, by column and feed, so that it can be reverted after other writes.
 
+use super::Corrections;
 use super::merge::{Standing, Word};
 use super::spec::{KEPT_BY_STATE, bit};
 use super::version::Version;
@@ -36,9 +37,42 @@ fn position(values: &[Value], column: usize, origin: Origin) -> Option<usize> {
     values.iter().position(|it| it.column == column && it.origin.feed() == origin.feed())
 }
 
+fn exact_position(values: &[Value], column: usize, origin: Origin) -> Option<usize> {
+    values.iter().position(|it| it.column == column && it.origin == origin)
+}
+
+/// Whether a value must outlast its import's undo, because it is what makes a later line an unchanged one.
+fn is_needed(values: &[Value], value: &Value, corrections: &Corrections) -> bool {
+    let Origin::Fed(own) = value.origin else { return false };
+    let later =
+        values.iter().filter(|it| it.column == value.column).filter_map(|it| match it.origin {
+            Origin::Fed(version) if version > own => Some((version, &it.cell)),
+            _ => None,
+        });
+    if own == Version::REPLACED {
+        return later.clone().any(|it| !it.0.takes_back());
+    }
+    let next =
+        later.clone().filter(|it| it.0.feed_number() == own.feed_number()).min_by_key(|it| it.0);
+    next.is_some_and(|(next, cell)| {
+        *cell == value.cell && later.clone().any(|it| it.0 < next && corrections.is_of_staff(it.0))
+    })
+}
+
 impl Standing {
-    /// The values that the row shows come first. Derived `src_dept` and `as_of` are left out.
-    pub fn into_values(self, table: &Table) -> Vec<Value> {
+    /// Each source's latest values. Those that the row shows come first.
+    pub fn into_values(mut self, table: &Table) -> Vec<Value> {
+        let is_latest = |word: &Word| {
+            let own = self.versions(word.column.into());
+            own.filter(|it| it.feed_number() == word.version.feed_number()).max()
+                == Some(word.version)
+        };
+        self.beaten = self.beaten.iter().filter(|it| is_latest(it)).cloned().collect();
+        self.into_all_values(table)
+    }
+
+    /// With the earlier values of corrected columns. Derived `src_dept` and `as_of` are left out.
+    pub(crate) fn into_all_values(self, table: &Table) -> Vec<Value> {
         let mut values = Vec::with_capacity(self.row.len());
         for (column, cell) in self.row.into_iter().enumerate().skip(table.key) {
             if let Some(stamp) = self.stamps.iter().find(|it| it.columns & bit(column) != 0) {
@@ -63,7 +97,12 @@ impl Standing {
         values
     }
 
-    pub(crate) fn from_values(table: &Table, key: &[Cell], mut values: Vec<Value>) -> Self {
+    pub(crate) fn from_values(
+        table: &Table,
+        key: &[Cell],
+        mut values: Vec<Value>,
+        corrections: Option<&Corrections>,
+    ) -> Self {
         let mut standing = Self { row: key.to_vec(), ..Self::default() };
         standing.row.resize(table.columns.len(), Cell::Null);
         let mut words = Vec::new();
@@ -74,7 +113,7 @@ impl Standing {
                     Origin::Fed(version) => words.push(Word { column: at as u8, version, cell }),
                 }
             }
-            standing.put_words(at, &mut words);
+            standing.put_words(at, &mut words, corrections);
         }
         standing.sort();
         standing
@@ -95,7 +134,7 @@ struct Group {
     cells: Vec<(u8, Cell)>,
 }
 
-fn checksum(cell: &Cell) -> [u8; 2] {
+pub(crate) fn checksum(cell: &Cell) -> [u8; 2] {
     let hash = match cell {
         Cell::Null => 0,
         Cell::Text(text) => xxh3_64(text.as_bytes()),
@@ -108,7 +147,14 @@ impl Delta {
     pub(crate) fn between(mut before: Vec<Value>, after: &[Value]) -> Self {
         let mut delta = Self::default();
         for new in after {
-            let old = position(&before, new.column, new.origin).map(|at| before.swap_remove(at));
+            let is_replaced = |it: &Value| {
+                it.column == new.column
+                    && it.origin.feed() == new.origin.feed()
+                    && exact_position(after, it.column, it.origin).is_none()
+            };
+            let old = exact_position(&before, new.column, new.origin)
+                .or_else(|| before.iter().position(is_replaced))
+                .map(|at| before.swap_remove(at));
             if old.as_ref() != Some(new) {
                 delta.add(new.column as u8, old, Some(new));
             }
@@ -136,12 +182,16 @@ impl Delta {
     }
 
     /// Restores each value that is still as the change left it. The others remain in the delta.
-    pub(crate) fn revert(&mut self, values: &mut Vec<Value>) {
+    pub(crate) fn revert(&mut self, values: &mut Vec<Value>, corrections: Option<&Corrections>) {
         let mut remaining = 0;
         for Group { before, after, columns, cells } in &mut self.0 {
             let Some(source) = after.or(*before) else { continue };
             columns.retain(|(column, sum)| {
-                let at = position(values, usize::from(*column), source);
+                let find = if after.is_some() { exact_position } else { position };
+                let at = find(values, usize::from(*column), source);
+                let stays = at
+                    .zip(corrections)
+                    .is_some_and(|(at, rule)| is_needed(values, &values[at], rule));
                 let now = at.map(|at| (values[at].origin, checksum(&values[at].cell)));
                 // A row keeps no loaded value beneath a feed's, so it waits here until that has gone.
                 let covers = |it: &Value| {
@@ -150,7 +200,7 @@ impl Delta {
                 };
                 let is_covered = *before == Some(Origin::Loaded)
                     && (remaining & bit(usize::from(*column)) != 0 || values.iter().any(covers));
-                if is_covered || now != after.map(|origin| (origin, *sum)) {
+                if is_covered || stays || now != after.map(|origin| (origin, *sum)) {
                     remaining |= bit(usize::from(*column));
                     return true;
                 }
@@ -162,6 +212,15 @@ impl Delta {
             });
         }
         self.0.retain(|group| !group.columns.is_empty());
+    }
+
+    /// The column, the time and the checksum of each value that the change wrote through a feed.
+    pub(crate) fn written(&self) -> impl Iterator<Item = (usize, i64, [u8; 2])> {
+        let fed = self.0.iter().filter_map(|group| match group.after {
+            Some(Origin::Fed(version)) => Some((version.time_us, &group.columns)),
+            _ => None,
+        });
+        fed.flat_map(|(time_us, all)| all.iter().map(move |it| (usize::from(it.0), time_us, it.1)))
     }
 
     /// Follows the blanking of these columns.

@@ -2,11 +2,11 @@
 
 use super::corrections;
 use super::spec::FeedSpec;
-use super::{Merged, Version, Write};
-use crate::Writer;
+use super::{Corrections, Merged, Version, Write};
 use crate::dead_letters::DeadLetter;
 use crate::history::key_text;
 use crate::imports::Recorder;
+use crate::{V2, Writer};
 use schema::Refusal;
 use schema::table::{Cell, Mode, Table, decode_row};
 use serde::{Deserialize, Serialize};
@@ -17,6 +17,9 @@ const FEEDS_MAX: usize = 256;
 const FEEDS_WITH_IMPORTS_MAX: usize = 4_096;
 /// From this level on a late row is kept in the history, and a repeated value replaces no correction.
 const DATED_LEVEL: u32 = 18;
+
+/// The time of a row that holds for all time.
+pub const ALL_TIME_US: i64 = schema::event::TIME_MIN_US + 86_400_000_000;
 
 /// One row as it came, in the encoding of [`schema::table::encode_row`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,8 +76,7 @@ struct Feeding {
     released: Vec<u64>,
     /// All rows of an imported table have one number, so a known number does not make a repeat.
     shares_seq: bool,
-    /// The feeds whose values this one's repeated values do not replace. An import leaves those out itself.
-    staff: Vec<usize>,
+    corrections: Corrections,
 }
 
 enum Outcome {
@@ -95,6 +97,7 @@ impl Writer<'_> {
         if let Some(feed) = self.registers.feeds.get_mut(&spec.feed) {
             feed.released &= agreed;
         }
+        self.registers.share_departments();
         Ok(())
     }
 
@@ -147,12 +150,41 @@ impl Writer<'_> {
             return Err(Refusal::Precondition(said));
         };
         let released = self.registers.feeds.released(&spec.table);
-        let mut staff = Vec::new();
-        if self.registers.level >= DATED_LEVEL && !shares_seq && !spec.is_of_staff() {
-            let feeds = self.registers.feeds.iter().filter(|it| it.spec.table == spec.table);
-            staff.extend(feeds.filter(|it| it.spec.is_of_staff()).map(|it| usize::from(it.number)));
+        let corrections = Corrections::of(self.registers, table);
+        Ok(Feeding { number, spec, table, released, shares_seq, corrections })
+    }
+
+    /// Merges a row once more, after an undo has taken away what stood in its way. `table` is its register.
+    pub(crate) fn merge_again(
+        &mut self,
+        feed: &str,
+        table: &str,
+        row: &ToldRow,
+        recorder: &mut Recorder,
+    ) -> Option<()> {
+        let feed = self.registers.feeds.get(feed)?;
+        let mut spec = (*feed.spec).clone();
+        if spec.table != table {
+            (spec.table, spec.columns) = (table.to_owned(), Vec::new());
         }
-        Ok(Feeding { number, spec, table, released, shares_seq, staff })
+        let feeding = self.feeding(feed.number, Arc::new(spec), true).ok()?;
+        self.take_recorded(&feeding, row, Some(recorder));
+        Some(())
+    }
+
+    /// A row that was sent for all time holds from now on, if it changes a stored value.
+    fn dated(&self, feeding: &Feeding, told: &ToldRow) -> Option<ToldRow> {
+        let (table, registers) = (feeding.table, &self.registers);
+        (told.row.time_us == ALL_TIME_US && !feeding.shares_seq && registers.level >= V2)
+            .then_some(())?;
+        let cells = decode_row(&told.row.row).ok()?;
+        let stored = registers.rows.get(table.name, &table.key_of(&cells).ok()?)?;
+        let columns = feeding.spec.owned(table) & told.said;
+        let mut pairs = cells.iter().zip(&stored).enumerate();
+        pairs.any(|(at, (new, old))| columns & super::bit(at) != 0 && new != old).then(|| ToldRow {
+            row: FeedRow { time_us: self.at.time_us, ..told.row.clone() },
+            ..*told
+        })
     }
 
     /// A row with the site's own columns is stored as several, and counts as applied if one of them is.
@@ -192,9 +224,13 @@ impl Writer<'_> {
         told: &ToldRow,
         recorder: Option<&mut Recorder>,
     ) -> Outcome {
+        let dated = self.dated(feeding, told);
+        let told = dated.as_ref().unwrap_or(told);
         let watched = recorder.map(|recorder| {
             let key = decode_row(&told.row.row).unwrap_or_default();
-            (recorder.watch(self.registers, feeding.table, key), recorder)
+            let mut watched = recorder.watch(self.registers, feeding.table, key);
+            watched.note_restated(self.registers, &feeding.spec.feed, told);
+            (watched, recorder)
         });
         let outcome = self.take_row(feeding, told);
         if let Outcome::Applied { columns, row } = &outcome {
@@ -305,14 +341,16 @@ impl Writer<'_> {
         let version = if told.gone { version.taking_back() } else { version };
         let said = if told.gone { u64::MAX } else { told.said };
         let columns = feeding.spec.owned(table) & said & self.registers.agreed_columns(table.name);
-        let mut write = Write { cells, columns, version, released: &feeding.released };
+        let (level, released) = (self.registers.level, &feeding.released);
+        let corrections = (level >= V2).then_some(&feeding.corrections);
+        let mut write = Write { cells, columns, version, released, corrections };
         let key = table.key_of(cells).map_err(|error| error.to_string())?;
-        if !feeding.staff.is_empty()
-            && !told.gone
+        if (DATED_LEVEL..V2).contains(&level)
+            && !(feeding.corrections.staff.is_empty() || feeding.shares_seq || told.gone)
+            && !feeding.spec.is_of_staff()
             && let Some(stored) = self.registers.rows.standing(table, &key)
         {
-            write.columns &=
-                !corrections::corrected_columns(table, &stored, &write, &feeding.staff);
+            write.columns &= !corrections::corrected_columns(&feeding.corrections, &stored, &write);
         }
         self.announce_row(table, cells);
         crate::past::keep_late(self, table, &write);

@@ -5,12 +5,18 @@
 //! its word back. So the rows depend on what was sent and not on the order it came in.
 //! What was loaded past the feeds is nobody's word: it lies in the row until a feed says what the column
 //! holds, also where a feed has taken back.
+//!
+//! In a column that staff have corrected, a feed's earlier values are kept too, and `corrections.rs` says which shows.
 
+use super::Corrections;
 use super::spec::bit;
 use super::version::{Stamp, Version, Write};
 use schema::table::{Cell, RowError};
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
+
+/// Values of one feed in a corrected column.
+const VALUES_PER_FEED_MAX: usize = 8;
 
 /// What became of a write.
 #[derive(Clone, Debug, PartialEq)]
@@ -99,6 +105,14 @@ impl Standing {
         is_found
     }
 
+    /// The versions of a column's values, whether they show or not.
+    pub(crate) fn versions(&self, at: usize) -> impl Iterator<Item = Version> {
+        let shown = self.stamps.iter().filter(move |it| it.columns & bit(at) != 0);
+        let beaten = self.beaten.iter().filter(move |it| usize::from(it.column) == at);
+        let all = shown.map(|it| it.version).chain(beaten.map(|it| it.version));
+        all.filter(|it| *it != Version::REPLACED)
+    }
+
     /// Takes out what the feeds say of a column; gives the version that stood.
     fn take_words(&mut self, at: usize, words: &mut Vec<Word>) -> Option<Version> {
         words.clear();
@@ -112,10 +126,15 @@ impl Standing {
         Some(version)
     }
 
-    /// Puts the newest word that was not taken back into the row; gives its version.
-    pub(super) fn put_words(&mut self, at: usize, words: &mut Vec<Word>) -> Option<Version> {
-        words.sort_unstable_by_key(|word| (!word.version.takes_back(), word.version));
-        let newest = words.pop();
+    /// Puts the value that shows into the row; gives its version.
+    pub(super) fn put_words(
+        &mut self,
+        at: usize,
+        words: &mut Vec<Word>,
+        corrections: Option<&Corrections>,
+    ) -> Option<Version> {
+        words.sort_unstable_by_key(|word| word.version);
+        let newest = super::corrections::shown(words, corrections).map(|at| words.remove(at));
         self.beaten.append(words);
         for stamp in &mut self.stamps {
             stamp.columns &= !bit(at);
@@ -139,8 +158,18 @@ impl Standing {
     }
 }
 
-/// Puts what a feed writes among the words of all.
+/// Puts what a feed, a correction or a bulk load writes among the words of all. Every interface writes through it.
 pub fn merge(standing: &mut Standing, write: &Write<'_>) -> Result<Moved, RowError> {
+    let overriding = write.corrections.map_or(0, |it| it.overriding_columns(standing, write));
+    merge_columns(standing, write, overriding)
+}
+
+/// `overriding` are the columns whose values replace a correction even if they are repeats.
+pub(super) fn merge_columns(
+    standing: &mut Standing,
+    write: &Write<'_>,
+    overriding: u64,
+) -> Result<Moved, RowError> {
     let feed = write.version.feed_number();
     let mut moved = Moved { columns: 0, is_new: false, is_known: true };
     let mut words = Vec::new();
@@ -151,10 +180,15 @@ pub fn merge(standing: &mut Standing, write: &Write<'_>) -> Result<Moved, RowErr
             continue;
         }
         let before = standing.take_words(at, &mut words);
+        let version =
+            write.version.overriding(write.version.overrides() || overriding & bit(at) != 0);
         let is_new = if is_said {
+            if write.corrections.is_some() && !version.takes_back() {
+                keep_loaded(&mut words, at, standing.row.get(at).filter(|it| *it != cell));
+            }
             // Whoever owns the column now says what it holds, however old that is.
             words.retain(|word| !write.has_released(word.version.feed_number(), at));
-            let turn = speak(write, &mut words, (at, cell))?;
+            let turn = speak(&Write { version, ..*write }, &mut words, (at, cell))?;
             moved.is_known &= turn == Ordering::Equal;
             turn == Ordering::Greater
         } else {
@@ -165,14 +199,22 @@ pub fn merge(standing: &mut Standing, write: &Write<'_>) -> Result<Moved, RowErr
                 .retain(|word| word.version.feed_number() != feed || word.version >= write.version);
             words.len() < count
         };
-        let after = standing.put_words(at, &mut words);
-        if after != before || (is_new && after == Some(write.version)) {
+        let after = standing.put_words(at, &mut words, write.corrections);
+        if after != before || (is_new && after == Some(version)) {
             moved.columns |= bit(at);
         }
         moved.is_new |= is_new;
     }
     standing.sort();
     Ok(moved)
+}
+
+/// Remembers the loaded value that a write is about to replace.
+fn keep_loaded(words: &mut Vec<Word>, at: usize, loaded: Option<&Cell>) {
+    if let Some(cell) = loaded.filter(|it| **it != Cell::Null) {
+        words.retain(|it| it.version != Version::REPLACED);
+        words.push(Word { column: at as u8, version: Version::REPLACED, cell: cell.clone() });
+    }
 }
 
 /// Greater where the feed says something new of the column, equal where it said just this before.
@@ -182,22 +224,41 @@ fn speak(
     (at, cell): (usize, &Cell),
 ) -> Result<Ordering, RowError> {
     let version = write.version;
-    let is_own = |word: &&mut Word| word.version.feed_number() == version.feed_number();
-    let Some(word) = words.iter_mut().find(is_own) else {
-        words.push(Word { column: at as u8, version, cell: cell.clone() });
+    let is_own = |at: &usize| {
+        let own = words[*at].version;
+        own.feed_number() == version.feed_number() && own != Version::REPLACED
+    };
+    let own = (0..words.len()).filter(is_own);
+    let (count, oldest) = (own.clone().count(), own.clone().min_by_key(|at| words[*at].version));
+    let new = || Word { column: at as u8, version, cell: cell.clone() };
+    let Some((oldest, newest)) = oldest.zip(own.max_by_key(|at| words[*at].version)) else {
+        words.push(new());
         return Ok(Ordering::Greater);
     };
-    let turn = match version.cmp(&word.version) {
+    let word = &words[newest];
+    let order = version.overriding(false).cmp(&word.version.overriding(false));
+    let turn = match order {
         Ordering::Equal if word.cell == *cell => Ordering::Equal,
         // Rows without a number: what comes later corrects what came before.
-        Ordering::Equal if version.seq == 0 => Ordering::Greater,
+        Ordering::Equal if version.seq == 0 || version.is_bulk() => Ordering::Greater,
         // A sender that uses a number twice: the same cell wins in any order.
         Ordering::Equal => encoded(cell)?.cmp(&encoded(&word.cell)?),
         turn => turn,
     };
-    if turn == Ordering::Greater {
-        word.version = version;
-        word.cell.clone_from(cell);
+    if turn != Ordering::Greater {
+        return Ok(turn);
+    }
+    let is_corrected = write.corrections.is_some_and(|it| {
+        !it.is_of_staff(version) && words.iter().any(|word| it.is_of_staff(word.version))
+    });
+    let is_full = count >= VALUES_PER_FEED_MAX;
+    let is_plain_repeat = word.cell == *cell && !word.version.overrides();
+    if !is_corrected || order == Ordering::Equal || (is_full && is_plain_repeat) {
+        words[newest] = new();
+    } else if is_full {
+        words[oldest] = new();
+    } else {
+        words.push(new());
     }
     Ok(turn)
 }
@@ -242,7 +303,7 @@ mod tests {
         let mut standing = empty(4);
         for sent in writes {
             let (cells, columns, version) = (cells_of(sent), sent.1, sent.0);
-            let write = Write { cells: &cells, columns, version, released: &[] };
+            let write = Write { cells: &cells, columns, version, released: &[], corrections: None };
             merge(&mut standing, &write).unwrap();
             let behind = standing.behind().unwrap();
             assert_eq!(Standing::read(standing.row.clone(), &behind).unwrap(), standing);
@@ -310,13 +371,20 @@ mod tests {
                     let mut standing = empty(2);
                     let first = cells("given up");
                     let (columns, version) = (0b11, version(given_up_us, 0, 0));
-                    let first = Write { cells: &first, columns, version, released: &[] };
+                    let first =
+                        Write { cells: &first, columns, version, released: &[], corrections: None };
                     merge(&mut standing, &first).unwrap();
                     for (value, columns, version) in order {
                         let cells =
                             if value.is_empty() { vec![Cell::Null; 2] } else { cells(value) };
                         let (columns, version) = (*columns, *version);
-                        let write = Write { cells: &cells, columns, version, released: &[0b10] };
+                        let write = Write {
+                            cells: &cells,
+                            columns,
+                            version,
+                            released: &[0b10],
+                            corrections: None,
+                        };
                         merge(&mut standing, &write).unwrap();
                     }
                     ends.insert(format!("{standing:?}"));
@@ -331,7 +399,7 @@ mod tests {
         let mut standing = empty(3);
         let mut send = |value: &str, columns, version| {
             let cells = vec![Cell::text(value); 3];
-            let write = Write { cells: &cells, columns, version, released: &[] };
+            let write = Write { cells: &cells, columns, version, released: &[], corrections: None };
             merge(&mut standing, &write).unwrap().columns
         };
         assert_eq!(send("a", 0b011, version(10, 1, 0)), 0b011);

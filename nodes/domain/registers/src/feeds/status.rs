@@ -1,9 +1,39 @@
 //! How far each feed has come.
 
 use super::{FeedSpec, Seen};
+use crate::Rows;
 use imbl::OrdMap;
+use schema::table::Table;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+
+/// Begins the name under which the feed of an undone import is kept. Its number stays taken, since places that other
+/// lists use may still have its values.
+const REMOVED: char = '\0';
+
+fn removed_name(spec: &FeedSpec) -> String {
+    format!("{REMOVED}{} {}", spec.feed, spec.table)
+}
+
+/// The department that a column's value came from, and the time for which it last stated it. `None` where the row's
+/// own `src_dept` and `as_of` say that. The department is empty if a later list has replaced a bulk load's.
+pub fn source_of<'a>(
+    rows: &'a Rows,
+    table: &Table,
+    key: &[u8],
+    column: usize,
+) -> Option<(&'a str, Option<i64>)> {
+    let standing = rows.standing(table, key).filter(|_| !rows.departments.is_empty())?;
+    let department = |it: &super::Stamp| rows.departments.get(it.version.feed_number());
+    let own = standing.stamps.iter().find(|it| it.columns & super::bit(column) != 0);
+    let own = own.filter(|it| !it.version.takes_back());
+    if let Some((name, stamp)) = own.and_then(|it| Some((department(it)?, it))) {
+        return Some((name.as_str(), Some(stamp.version.time_us)));
+    }
+    let signed = standing.row.get(table.position("src_dept")?)?.as_text()?;
+    let is_of_list = standing.stamps.iter().filter_map(department).any(|it| it == signed);
+    is_of_list.then_some(("", None))
+}
 
 /// Every feed by its name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,7 +114,14 @@ impl Feeds {
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Feed> {
-        self.by_name.values()
+        self.by_name.iter().filter(|it| !it.0.starts_with(REMOVED)).map(|it| it.1)
+    }
+
+    /// Takes away a feed of which no row is left.
+    pub(crate) fn remove(&mut self, name: &str) {
+        if let Some(feed) = self.by_name.remove(name) {
+            self.by_name.insert(removed_name(&feed.spec), Feed { reading: Arc::default(), ..feed });
+        }
     }
 
     /// The departments by the numbers of their feeds.
@@ -114,17 +151,19 @@ impl Feeds {
     /// Takes a declaration in; what cannot be is said in words.
     pub fn declare(
         &mut self,
-        (spec, table): (&FeedSpec, &schema::table::Table),
+        (spec, table): (&FeedSpec, &Table),
         (log_index, clock_us): (u64, i64),
         limit: usize,
     ) -> Result<(), String> {
-        let number = self.by_name.len() as u16;
+        let removed = self.by_name.remove(&removed_name(spec));
+        let number = removed.as_ref().map_or(self.by_name.len() as u16, |it| it.number);
         let Some(known) = self.by_name.get_mut(&spec.feed) else {
-            if self.by_name.len() >= limit {
+            if removed.is_none() && self.by_name.len() >= limit {
                 return Err(format!("a cluster has at most {limit} feeds"));
             }
             let spec = Arc::new(spec.clone());
-            let status = FeedStatus { received_us: clock_us, ..FeedStatus::default() };
+            let seen = removed.map(|it| it.status.seen).unwrap_or_default();
+            let status = FeedStatus { received_us: clock_us, seen, ..FeedStatus::default() };
             let reading = Arc::default();
             let feed = Feed { number, spec, log_index, status, released: 0, reading };
             self.by_name.insert(feed.spec.feed.clone(), feed);

@@ -2,7 +2,7 @@
 //! that comes late does not bring it back.
 
 use imbl::OrdMap;
-use schema::table::Table;
+use schema::table::{Cell, Table};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -52,6 +52,25 @@ impl Tombstones {
         let (mut row, behind) = postcard::take_from_bytes(stored.get(1..)?).ok()?;
         table.pad(&mut row);
         super::Standing::read(row, behind).ok()
+    }
+
+    /// The key of each row of a table that a feed has withdrawn, with the version of that.
+    pub fn withdrawn_by<'a>(
+        &'a self,
+        table: &'a Table,
+        feed: usize,
+    ) -> impl Iterator<Item = (Vec<Cell>, super::Version)> + 'a {
+        let prefix = place(table, &[]);
+        self.rows.keys().filter_map(move |place| {
+            let mut row = self.standing(table, place.strip_prefix(&*prefix)?)?;
+            let version = row.stamps.iter().rfind(|it| it.version.feed_number() == feed)?.version;
+            row.row.truncate(table.key);
+            Some((row.row, version))
+        })
+    }
+
+    pub fn has(&self, table: &Table, key: &[u8]) -> bool {
+        self.rows.contains_key(&place(table, key))
     }
 
     pub fn len(&self) -> usize {

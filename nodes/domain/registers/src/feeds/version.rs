@@ -4,12 +4,17 @@
 //! greater version stands, whatever came first. Columns of one version share one [`Stamp`], a few bytes
 //! behind the row itself.
 
+use super::Corrections;
 use super::spec::{KEPT_BY_STATE, bit};
 use schema::table::{Cell, Column, Table};
 use serde::{Deserialize, Serialize};
 
 /// Beside the feed's number: it took back what it had said.
 const TAKES_BACK: u16 = 1 << 15;
+/// Beside the feed's number: the value replaces a correction even if it is a repeat.
+const OVERRIDES: u16 = 1 << 14;
+/// The number under which bulk loads write. No feed has it.
+pub(super) const BULK: u16 = OVERRIDES - 1;
 
 /// Later is greater; of one instant the greater number of the feed, then whoever takes back, then the
 /// later declared feed.
@@ -32,7 +37,23 @@ impl Version {
     }
 
     pub fn feed_number(self) -> usize {
-        usize::from(self.feed & !TAKES_BACK)
+        usize::from(self.feed & BULK)
+    }
+
+    /// That of a loaded value which a feed has replaced. It never shows, but tells a load's unchanged row from a
+    /// changed one.
+    pub(super) const REPLACED: Self = Self { time_us: i64::MIN, seq: 0, feed: BULK };
+
+    pub(super) fn is_bulk(self) -> bool {
+        self.feed & BULK == BULK
+    }
+
+    pub(super) fn overrides(self) -> bool {
+        self.feed & OVERRIDES != 0
+    }
+
+    pub(super) fn overriding(self, overrides: bool) -> Self {
+        Self { feed: (self.feed & !OVERRIDES) | if overrides { OVERRIDES } else { 0 }, ..self }
     }
 }
 
@@ -52,6 +73,8 @@ pub struct Write<'a> {
     pub version: Version,
     /// By the number of a feed: columns that it wrote under an earlier declaration and owns no more.
     pub released: &'a [u64],
+    /// `None` below the level from which rows keep what lists have repeated.
+    pub corrections: Option<&'a Corrections>,
 }
 
 impl Write<'_> {

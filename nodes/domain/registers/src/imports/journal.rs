@@ -1,9 +1,10 @@
 //! What an import changed, in a form that can be reverted and from which people can be erased.
 
+use super::restated::{Restated, Reverted};
 use super::rows::RowEdit;
-use super::{CORRECTION, Imports, Phase, Recorder};
-use crate::Writer;
+use super::{CORRECTION, Imports, Kind, Phase, Recorder};
 use crate::feeds::FeedStatus;
+use crate::{V2, Writer};
 use imbl::OrdMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,7 @@ fn as_bytes<S: serde::Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error
     to.serialize_bytes(bytes)
 }
 
-fn hash(bytes: impl AsRef<[u8]>) -> u32 {
+pub(super) fn hash(bytes: impl AsRef<[u8]>) -> u32 {
     xxh3_64(bytes.as_ref()) as u32
 }
 
@@ -44,6 +45,11 @@ impl Chunk {
 
     pub(super) fn edits(&self) -> Vec<Edit> {
         postcard::from_bytes(&self.edits).unwrap_or_default()
+    }
+
+    /// Whether an edit may have the subject with this hash.
+    pub(super) fn has(&self, subject: u32) -> bool {
+        self.subjects.binary_search(&subject).is_ok()
     }
 
     pub(super) fn bytes(&self) -> u64 {
@@ -67,6 +73,13 @@ pub(super) enum Edit {
         before: Box<FeedStatus>,
         rows: u64,
         newest_us: i64,
+    },
+    Restated(Restated),
+    /// The person's entry of the vault names the import as `source`. Only a node can open it and take that out.
+    Listed {
+        key: String,
+        source: u64,
+        is_change: bool,
     },
 }
 
@@ -101,6 +114,8 @@ impl Edit {
                 people.iter().chain([key]).map(String::as_str).collect()
             }
             Self::Feed { .. } => Vec::new(),
+            Self::Restated(row) => row.subjects(),
+            Self::Listed { key, .. } => vec![key.as_str()],
         }
     }
 
@@ -114,6 +129,9 @@ pub(super) struct Editor<'a, 'w> {
     pub(super) id: u64,
     pub(super) writer: &'a mut Writer<'w>,
     pub(super) recorder: Recorder,
+    /// The import whose edits an undo is reverting: its own, or one that was undone while this one covered it.
+    pub(super) owner: u64,
+    pub(super) reverted: Reverted,
 }
 
 impl Editor<'_, '_> {
@@ -156,6 +174,17 @@ impl Editor<'_, '_> {
                 }
                 is_unused
             }
+            // Version 1.1 did not record what a list confirmed, so any later list with this person may have.
+            Edit::Entry { map: Map::Identities, key, after: Some(_), .. }
+                if self.is_listed_later(key) =>
+            {
+                false
+            }
+            Edit::Restated(row) => {
+                self.revert_restated(row);
+                true
+            }
+            Edit::Listed { .. } => true,
             Edit::Entry { map, key, before, after, .. } => {
                 let current = self.replace(*map, key, before.as_deref());
                 let is_untouched = current.as_ref().map(hash) == *after;
@@ -164,18 +193,38 @@ impl Editor<'_, '_> {
                 }
                 is_untouched
             }
-            Edit::Feed { feed, before, rows, newest_us } => {
-                let Some(feed) = self.writer.registers.feeds.get_mut(feed) else { return true };
+            Edit::Feed { feed: name, before, rows, newest_us } => {
+                let Some(feed) = self.writer.registers.feeds.get_mut(name) else { return true };
                 let status = &mut feed.status;
                 if status.rows == *rows {
                     // Sequence numbers stay used.
                     *status = FeedStatus { seen: status.seen.clone(), ..(**before).clone() };
-                } else if status.newest_us == *newest_us && before.rows > 0 {
+                    self.remove_unused(name);
+                    return true;
+                }
+                if status.newest_us == *newest_us && before.rows > 0 {
                     status.newest_us = before.newest_us;
                 }
-                true
+                self.writer.registers.level < V2
             }
         }
+    }
+
+    fn is_listed_later(&self, key: &str) -> bool {
+        let (registers, subject) = (&self.writer.registers, hash(key));
+        let later = registers.imports.newest_first().take_while(|it| it.0 > self.owner);
+        let lists = later.filter(|it| it.1.is_in_force() && it.1.header.kind == Kind::Files);
+        registers.level >= V2 && lists.flat_map(|it| &it.1.journal).any(|it| it.has(subject))
+    }
+
+    /// Removes a feed that the import declared, once none of its rows is left.
+    fn remove_unused(&mut self, name: &str) -> Option<()> {
+        let registers = &mut *self.writer.registers;
+        let (feed, import) = (registers.feeds.get(name)?, registers.imports.get(self.owner)?);
+        let is_loaded = import.header.lists.iter().any(|it| it.plan == name);
+        let is_own = feed.log_index >= import.first_index && !is_loaded;
+        (registers.level >= V2 && is_own && feed.status.rows == 0)
+            .then(|| registers.feeds.remove(name))
     }
 }
 
@@ -222,10 +271,33 @@ impl Imports {
             .filter(|it| it.phase != Phase::Undoing)
             .flat_map(|it| &it.journal);
         let keys = chunks.flat_map(|it| it.edits()).filter_map(|edit| match edit {
-            Edit::Entry { map: Map::Identities, key, .. } => Some(key),
+            Edit::Entry { map: Map::Identities, key, .. }
+            | Edit::Listed { key, is_change: true, .. } => Some(key),
             _ => None,
         });
         keys.collect()
+    }
+
+    /// The people whose entries of the vault name an import, each with the number by which they do.
+    pub fn listed_identities(&self, id: u64) -> Vec<(String, u64)> {
+        let chunks = self.get(id).into_iter().flat_map(|it| &it.journal);
+        let listed = chunks.flat_map(|it| it.edits()).filter_map(|edit| match edit {
+            Edit::Listed { key, source, .. } => Some((key, source)),
+            _ => None,
+        });
+        listed.collect()
+    }
+
+    /// Adds the edits of one command to an import's journal.
+    pub(super) fn append(&mut self, id: u64, log_index: u64, edits: &[Edit]) {
+        if let Some(import) =
+            self.by_id.get_mut(&id).filter(|it| !it.is_permanent && !edits.is_empty())
+        {
+            let chunk = Chunk::new(id, log_index, edits);
+            self.journal_bytes += chunk.bytes();
+            import.journal.push_back(chunk);
+            self.prune(super::JOURNAL_BYTES_MAX);
+        }
     }
 
     /// Removes the identifiers of these people from journals and reviews.
@@ -251,13 +323,14 @@ impl Imports {
                     edit.blank();
                     true
                 }
+                Edit::Restated(_) => purge == Purge::VaultEntries,
                 other => !matches!(other, Edit::Entry { map: Map::Identities | Map::Reviews, .. }),
             }
         };
         for id in self.by_id.keys().copied().collect::<Vec<_>>() {
             let Some(import) = self.by_id.get_mut(&id) else { continue };
             for chunk in import.journal.iter_mut().chain(import.covered.iter_mut()) {
-                if hashes.iter().any(|it| chunk.subjects.binary_search(it).is_ok()) {
+                if hashes.iter().any(|it| chunk.has(*it)) {
                     let mut edits = chunk.edits();
                     edits.retain_mut(stays);
                     self.journal_bytes -= chunk.bytes();

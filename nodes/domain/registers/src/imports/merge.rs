@@ -73,7 +73,7 @@ impl Editor<'_, '_> {
                 *is_filled &= values.iter().any(has_value);
             }
             values.retain(|it| fills[it.column]);
-            values.extend(own.into_values(table).into_iter().filter(|it| !fills[it.column]));
+            values.extend(own.into_all_values(table).into_iter().filter(|it| !fills[it.column]));
         }
         self.replace_row(table, &key, Some(values));
     }

@@ -4,6 +4,7 @@
 
 mod journal;
 mod merge;
+mod restated;
 mod rows;
 mod step;
 #[cfg(test)]
@@ -27,6 +28,8 @@ pub const MOVED: &str = "moved";
 pub const CORRECTION: &str = "manual correction";
 /// Records what feed loads cover. Its rows have the time of the load, which is not that of the load's list.
 pub const LOAD_COVERAGE_FEED: &str = "load.list_coverage";
+/// Begins the keys of the contacts that imports make, and so may withdraw.
+pub const CONTACT_PREFIX: &str = "c-";
 /// The registers of which a file states only the new rows.
 pub const PLACES: [&str; 4] = ["grid", "building", "dwelling", "address"];
 const RECEIPTS_MAX: usize = 10_000;
@@ -186,12 +189,18 @@ impl Import {
     }
 
     pub fn is_active(&self, now_us: i64) -> bool {
-        matches!(self.phase, Phase::Running | Phase::Undoing) && now_us - self.active_us < LEASE_US
+        // The log's time may have been set back since.
+        let is_recent = (now_us - self.active_us).abs() < LEASE_US;
+        matches!(self.phase, Phase::Running | Phase::Undoing) && is_recent
     }
 
     /// Whether a running snapshot load had a row with this key.
     pub fn lists(&self, key: &[u8]) -> bool {
         self.listed.contains(&xxh3_64(key))
+    }
+
+    fn is_in_force(&self) -> bool {
+        matches!(self.phase, Phase::Running | Phase::Done)
     }
 
     /// Returns the bytes that this frees.

@@ -1,11 +1,14 @@
 //! Register rows as an import writes, counts and reverts them.
 
 use super::journal::{Edit, Editor, Map};
+use super::restated::Restated;
 use super::{Counts, Kind};
-use crate::feeds::{Delta, FeedStatus, Seen, Standing, Value, is_taken_back, sign};
+use crate::feeds::{
+    Corrections, Delta, FeedStatus, Seen, Standing, Value, checksum, is_taken_back, sign,
+};
 use crate::forgotten::identifiers;
 use crate::history::key_text;
-use crate::{DeadLetter, Fed, Registers, ToldRow};
+use crate::{DatedCell, DeadLetter, Fed, Registers, ToldRow, V2};
 use schema::personal::DEVICE_TEXTS;
 use schema::table::{Cell, Mode, Table};
 use schema::{Refusal, civil};
@@ -55,7 +58,7 @@ fn differs(table: &Table, one: &[Cell], other: &[Cell]) -> bool {
 }
 
 pub(super) fn values_of(table: &Table, row: Option<Standing>) -> Vec<Value> {
-    row.map(|it| it.into_values(table)).unwrap_or_default()
+    row.map(|it| it.into_all_values(table)).unwrap_or_default()
 }
 
 /// A row, or its tombstone.
@@ -80,6 +83,33 @@ pub(crate) struct Watched {
     table: &'static Table,
     key: Vec<Cell>,
     before: Option<Standing>,
+    restated: Option<Restated>,
+}
+
+impl Watched {
+    pub(crate) fn note_restated(&mut self, registers: &Registers, feed: &str, row: &ToldRow) {
+        self.restated =
+            self.before.as_ref().and_then(|it| Restated::of(registers, feed, self.table, it, row));
+    }
+}
+
+/// Whether a list replaced this contact, and a later list of its department has the resident's contacts without it.
+fn is_replaced_contact(registers: &Registers, table: &Table, key: &[Cell]) -> Option<bool> {
+    let ("relation", [Cell::Text(resident), Cell::Text(contact), ..]) = (table.name, key) else {
+        return None;
+    };
+    let ended =
+        registers.tombstones.standing(table, &table.key_of(key).ok()?)?.stamps.pop()?.version;
+    let departments = registers.feeds.departments();
+    let department = departments.get(ended.feed_number());
+    let others = registers.rows.with_first_key(table, resident, usize::MAX);
+    let stamps = others.iter().filter_map(|row| standing(registers, table, &row[..table.key]));
+    let is_listed_later = stamps.flat_map(|it| it.stamps).any(|it| {
+        (it.version.time_us, it.version.seq) > (ended.time_us, ended.seq)
+            && !it.version.takes_back()
+            && departments.get(it.version.feed_number()) == department
+    });
+    Some(contact.starts_with(super::CONTACT_PREFIX) && is_listed_later)
 }
 
 impl Recorder {
@@ -98,16 +128,17 @@ impl Recorder {
         if matches!(self.kind, Kind::Load { snapshot: true }) {
             self.listed.extend(table.key_of(&key).map(|key| xxh3_64(&key)));
         }
-        Watched { before: standing(registers, table, &key), table, key }
+        Watched { before: standing(registers, table, &key), table, key, restated: None }
     }
 
     /// Journals and counts the row's change.
     pub(crate) fn record(&mut self, registers: &Registers, watched: Watched, is_superseded: bool) {
-        let Watched { table, key, before } = watched;
+        let Watched { table, key, before, restated } = watched;
         if table.mode == Mode::History {
             self.has_history_rows = true;
             return;
         }
+        self.edits.extend(restated.map(Edit::Restated));
         let counts = self.tables.entry(table.name.to_owned()).or_default();
         let after = standing(registers, table, &key);
         let rows = [visible(table, before.as_ref()), visible(table, after.as_ref())];
@@ -194,10 +225,41 @@ impl Editor<'_, '_> {
         if edit.is_new_place && self.is_in_use(table, edit.key[0].as_text().unwrap_or_default()) {
             return false;
         }
-        edit.delta.revert(&mut values);
+        let registers = &mut *self.writer.registers;
+        if registers.level >= V2 && is_replaced_contact(registers, table, &edit.key) == Some(true) {
+            // The contact's identity is back, and an erasure must find it.
+            registers.identities.note_withdrawal(table, &edit.key);
+            return false;
+        }
+        let (corrections, before) = (Corrections::agreed(registers, table), values.clone());
+        edit.delta.revert(&mut values, corrections.as_ref());
+        if corrections.is_some() && values != before {
+            self.reverted.add(table, &edit.key);
+        }
         let stays = !values.is_empty() || edit.was_bare;
         self.store((table, &edit.key), stays.then_some(values), "undo");
+        if corrections.is_some() && self.owner == self.id && !edit.delta.is_empty() {
+            self.retract_past(table, &edit.key, &|column, it| {
+                edit.delta.written().any(|own| own == (column, it.from_us, checksum(&it.cell)))
+            });
+        }
         edit.delta.is_empty()
+    }
+
+    /// Policies no longer read these values for the months before a later list replaced them.
+    pub(super) fn retract_past(
+        &mut self,
+        table: &'static Table,
+        key: &[Cell],
+        is_undone: &dyn Fn(usize, &DatedCell) -> bool,
+    ) {
+        let rows = &mut self.writer.registers.rows;
+        if rows.past.retract(table, key, is_undone)
+            && let Some(subject) = key.first().and_then(Cell::as_text)
+        {
+            self.writer.follower.row_changed(table, subject, rows);
+            self.reverted.add(table, key);
+        }
     }
 
     /// Replaces or removes a row with all its versions. In its provenance, `cause` stands for the feed.
@@ -212,7 +274,9 @@ impl Editor<'_, '_> {
         writer.announce_row(table, key);
         let registers = &mut *writer.registers;
         registers.tombstones.take(table, &bytes);
-        let new = values.map(|values| Standing::from_values(table, key, values));
+        let corrections = Corrections::agreed(registers, table);
+        let new =
+            values.map(|values| Standing::from_values(table, key, values, corrections.as_ref()));
         // A column of the site's own may have been dropped since.
         if let Some(mut new) =
             new.filter(|it| registers.rows.site().check_row(table, &it.row).is_ok())

@@ -1,6 +1,7 @@
 //! The commands of an import.
 
-use super::journal::{Chunk, Editor, Map};
+use super::journal::{Chunk, Edit, Editor, Map};
+use super::restated::Reverted;
 use super::{Decision, Header, Import, Imports, Kind, List, Phase, Recorder, Review};
 use super::{JOURNAL_BYTES_MAX, PLAN_BYTES_MAX, PLANS_MAX};
 use crate::identities::SealedIdentity;
@@ -22,6 +23,12 @@ pub enum Step {
     /// Reverts the latest write that is left.
     Undo {
         id: u64,
+    },
+    /// Precedes [`Self::Undo`]: entries of the vault without the import's statements, each with the digest of the
+    /// entry that it was made from.
+    UndoIdentities {
+        id: u64,
+        entries: Vec<(u64, SealedIdentity)>,
     },
 }
 
@@ -58,6 +65,12 @@ pub enum Operation {
     /// The resident and the contact of each relation that was withdrawn.
     DropContacts(Vec<[String; 2]>),
     Finish(Vec<List>),
+    /// Entries whose provenance names the import as `source`. One that only confirms an entry has that one's digest,
+    /// and is left out if staff have changed it meanwhile.
+    ListedIdentities {
+        source: u64,
+        entries: Vec<(Option<u64>, SealedIdentity)>,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,17 +85,13 @@ pub enum Outcome {
 }
 
 pub fn apply(writer: &mut Writer<'_>, step: &Step) -> Result<Outcome, Refusal> {
-    let (id, operation) = match step {
+    match step {
         Step::Begin { header, generation } => {
-            return Ok(writer.registers.imports.begin(writer.at, header, *generation));
+            Ok(writer.registers.imports.begin(writer.at, header, *generation))
         }
-        Step::Write { id, operation } => (*id, Some(operation)),
-        Step::Undo { id } => (*id, None),
-    };
-    let editor = Editor { id, writer, recorder: Recorder::default() };
-    match operation {
-        Some(operation) => editor.write(operation),
-        None => editor.undo(),
+        Step::Write { id, operation } => Editor::new(*id, writer).write(operation),
+        Step::Undo { id } => Editor::new(*id, writer).undo(),
+        Step::UndoIdentities { id, entries } => Editor::new(*id, writer).undo_identities(entries),
     }
 }
 
@@ -127,7 +136,29 @@ impl Imports {
     }
 }
 
-impl Editor<'_, '_> {
+impl<'a, 'w> Editor<'a, 'w> {
+    fn new(id: u64, writer: &'a mut Writer<'w>) -> Self {
+        Self { id, writer, recorder: Recorder::default(), owner: id, reverted: Reverted::default() }
+    }
+
+    fn digest(&self, entry: &SealedIdentity) -> Option<u64> {
+        self.writer.registers.identities.get(entry.key()).map(SealedIdentity::digest)
+    }
+
+    fn list_identity(&mut self, source: u64, confirmed: Option<u64>, entry: &SealedIdentity) {
+        let (key, stored) = (entry.key(), self.digest(entry));
+        if confirmed.is_some() && confirmed != stored {
+            return;
+        }
+        if stored.is_some() {
+            self.writer.set_identity(key, Some(entry));
+        } else {
+            self.put(Map::Identities, key, entry);
+        }
+        let is_change = confirmed.is_none();
+        self.recorder.edits.push(Edit::Listed { key: key.to_owned(), source, is_change });
+    }
+
     fn write(mut self, operation: &Operation) -> Result<Outcome, Refusal> {
         let (id, at, imports) = (self.id, self.writer.at, &mut self.writer.registers.imports);
         let is_holder = imports.holder == id;
@@ -151,13 +182,7 @@ impl Editor<'_, '_> {
             // Its sender gives up, so nobody has to wait for the lease.
             import.active_us = 0;
         }
-        if !import.is_permanent && !edits.is_empty() {
-            let chunk = Chunk::new(id, at.index, &edits);
-            let bytes = chunk.bytes();
-            import.journal.push_back(chunk);
-            imports.journal_bytes += bytes;
-            imports.prune(JOURNAL_BYTES_MAX);
-        }
+        imports.append(id, at.index, &edits);
         outcome
     }
 
@@ -179,6 +204,11 @@ impl Editor<'_, '_> {
             Operation::Identities(entries) => {
                 for entry in entries {
                     self.put(Map::Identities, entry.key(), entry);
+                }
+            }
+            Operation::ListedIdentities { source, entries } => {
+                for (confirmed, entry) in entries {
+                    self.list_identity(*source, *confirmed, entry);
                 }
             }
             Operation::Rows { feed, rows, rejected, letters } => {
@@ -211,11 +241,12 @@ impl Editor<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn undo(mut self) -> Result<Outcome, Refusal> {
+    /// Gives the import's turn to its undo. Returns the outcome of a step that cannot go on.
+    fn take_turn(&mut self) -> Result<Option<Outcome>, Refusal> {
         let (id, at, imports) = (self.id, self.writer.at, &mut self.writer.registers.imports);
         let Import { phase, is_permanent, .. } = *imports.get_mut(id)?;
         if phase == Phase::Undone {
-            return Ok(Outcome::Done);
+            return Ok(Some(Outcome::Done));
         }
         if is_permanent {
             return Err(Refusal::Precondition(format!(
@@ -225,7 +256,7 @@ impl Editor<'_, '_> {
             )));
         }
         if imports.holder(at.time_us).is_some_and(|holder| holder != id) {
-            return Ok(Outcome::Conflict);
+            return Ok(Some(Outcome::Conflict));
         }
         (imports.holder, imports.generation) = (id, imports.generation + 1);
         if phase != Phase::Undoing {
@@ -233,11 +264,34 @@ impl Editor<'_, '_> {
         }
         let import = imports.get_mut(id)?;
         (import.active_us, import.log_index) = (at.time_us, at.index);
+        Ok(None)
+    }
+
+    fn undo_identities(mut self, entries: &[(u64, SealedIdentity)]) -> Result<Outcome, Refusal> {
+        if let Some(outcome) = self.take_turn()? {
+            return Ok(outcome);
+        }
+        if entries.iter().any(|(digest, entry)| self.digest(entry) != Some(*digest)) {
+            return Ok(Outcome::Conflict);
+        }
+        for (_, entry) in entries {
+            self.writer.set_identity(entry.key(), Some(entry));
+        }
+        Ok(Outcome::Unfinished)
+    }
+
+    fn undo(mut self) -> Result<Outcome, Refusal> {
+        if let Some(outcome) = self.take_turn()? {
+            return Ok(outcome);
+        }
+        let (id, imports) = (self.id, &mut self.writer.registers.imports);
+        let import = imports.get_mut(id)?;
         let Some(chunk) = import.journal.pop_back() else {
             import.phase = Phase::Undone;
             return Ok(Outcome::Done);
         };
         imports.journal_bytes -= chunk.bytes();
+        self.owner = chunk.import;
         let mut edits = chunk.edits();
         edits.reverse();
         edits.retain_mut(|edit| !self.revert(edit));
@@ -252,6 +306,7 @@ impl Editor<'_, '_> {
                 import.changed_since += edits.iter().filter(|it| it.is_data()).count() as u64;
             }
         }
+        self.merge_restated();
         Ok(Outcome::Unfinished)
     }
 }

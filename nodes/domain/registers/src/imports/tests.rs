@@ -1,3 +1,5 @@
+mod histories;
+
 use super::*;
 use crate::identities::SealedIdentity;
 use crate::{FeedRow, FeedSpec, Follower, Registers, Rows, ToldRow, Writer};
@@ -39,6 +41,7 @@ impl Log {
     /// With the feeds `a` and `b`, and a resident `r0` who came without a feed.
     fn new() -> Self {
         let mut log = Self::default();
+        log.registers.level = u32::MAX;
         for feed in ["a", "b"] {
             let text =
                 format!("feed = '{feed}'\nversion = 1\ndepartment = '{feed}'\ntable = 'resident'");

@@ -15,6 +15,7 @@ use crate::policies_in_force::Known;
 use crate::round::{bits, members};
 use crate::source::{ABSENT, Source};
 use policies::{Date, Fact, Given, InForce, People, Verdict, declared};
+use registers::feeds::source_of;
 use schema::{CellRef, Cells, Refusal};
 
 pub(crate) struct Gathered<'a> {
@@ -212,15 +213,25 @@ impl<'a> Gathered<'a> {
         })
     }
 
+    /// Adds the department that gave the value of a column, and the day.
     fn signed(
         &self,
         input: Input,
-        (register, row): (Register, &Cells<'_>),
+        (register, row, column): (Register, &Cells<'_>, usize),
         since: Option<Date>,
     ) -> Input {
-        let day = since.or_else(|| self.day_of(register, row)).map(|day| day.to_string());
-        let source = String::from_utf8_lossy(department(register, row)).into_owned();
-        Input { source, day: day.unwrap_or_default(), ..input }
+        let key = row.clone().next_text().filter(|_| register != Register::Site);
+        let own = key.and_then(|key| source_of(self.records.rows, register.schema(), key, column));
+        let (source, day) = match own {
+            Some((source, at_us)) => {
+                (source.to_owned(), at_us.and_then(|it| Date::of_time(it, &self.entitlements.zone)))
+            }
+            None => (
+                String::from_utf8_lossy(department(register, row)).into_owned(),
+                self.day_of(register, row),
+            ),
+        };
+        Input { source, day: since.or(day).map(|it| it.to_string()).unwrap_or_default(), ..input }
     }
 
     pub(crate) fn inputs(&self) -> Vec<Input> {
@@ -230,7 +241,7 @@ impl<'a> Gathered<'a> {
                 let input = input(of, &fact.name, &facts.written(fact, value.given));
                 inputs.push(match (value.given, &value.row) {
                     (Given::Value(_), Some(row)) => {
-                        self.signed(input, (source.register, row), value.since)
+                        self.signed(input, (source.register, row, source.column), value.since)
                     }
                     (Given::Value(_), None) if !fact.of_grant => {
                         Input { source: Input::TOLD.to_owned(), ..input }
@@ -239,9 +250,10 @@ impl<'a> Gathered<'a> {
                 });
             }
         };
+        let status = column(Register::Resident.table(), "status");
         let gone = self.gone().map(|day| input(Of::Gone, "", &day.to_string()));
         let mut inputs = Vec::from_iter(
-            gone.map(|it| self.signed(it, (Register::Resident, &self.resident), None)),
+            gone.map(|it| self.signed(it, (Register::Resident, &self.resident, status), None)),
         );
         write(Of::Person, &self.own, &mut inputs);
         for (at, (key, values)) in (1..).zip(&self.members) {

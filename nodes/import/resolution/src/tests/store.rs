@@ -14,7 +14,6 @@ pub(super) struct Store {
     pub(super) merges: BTreeMap<String, String>,
     pub(super) erased: BTreeSet<String>,
     pub(super) decisions: BTreeMap<String, Decision>,
-    pub(super) level: Option<u32>,
     pub(super) policies: Vec<(String, String)>,
     site: Site,
 }
@@ -26,6 +25,14 @@ impl Cluster for Store {
 
     fn row(&self, table: &str, key: &str) -> Option<Vec<Cell>> {
         self.rows.get(&(table.into(), key.into())).cloned()
+    }
+
+    fn import_number(&self) -> u64 {
+        1
+    }
+
+    fn is_from_plan(&self, _: &str, _: &str, _: &str) -> bool {
+        false
     }
 
     fn former_homes(&self, _: &str, _: &str) -> Vec<String> {
@@ -42,10 +49,6 @@ impl Cluster for Store {
 
     fn policies(&self) -> &[(String, String)] {
         &self.policies
-    }
-
-    fn level(&self) -> u32 {
-        self.level.unwrap_or(u32::MAX)
     }
 
     fn site(&self) -> &Site {
@@ -123,7 +126,7 @@ impl Store {
         let mut ordered: Vec<_> = lists.iter().map(|it| it.1).zip(&resolved).collect();
         ordered.sort_by_key(|it| it.0.kind);
         for (plan, list) in ordered {
-            self.identities.extend(list.identities.iter().cloned());
+            self.identities.extend(list.identities.iter().chain(&list.confirmed).cloned());
             for (table, row) in
                 list.tables.iter().flat_map(|it| it.rows.iter().map(|row| (it.table, row)))
             {

@@ -66,6 +66,8 @@ def test_a_list_is_planned_checked_loaded_corrected_and_undone(office, browser, 
     browser.see("导入完成")
     assert len(found(office, people[3][1])) == 1
     browser.click("撤销")
+    browser.see("撤销后的影响", "从台账中删除")
+    browser.check("data-undo")
     browser.click("确认")
     browser.see("选择表格文件")
     assert found(office, people[3][1]) == []

@@ -15,6 +15,20 @@ from paying_office import OFFSET, account, key, month, paying_office, roster, ta
 
 LAYOUT = """columns = [{ title = "流水号", holds = "reference" }, { title = "户名", holds = "name" },
     { title = "账号", holds = "account" }, { title = "金额", holds = "yuan" }]"""
+CARE = """
+id = "care"
+name.zh = "护理补贴"
+for = "person"
+engine = 1
+case = [{ on = "2026-06", given = { "残疾等级" = "一级" }, gives = "300元" },
+        { on = "2026-06", given = { "残疾等级" = "二级" }, gives = "0元" }]
+[[version]]
+from = 2020-01-01
+known_from = 2020-01-01
+basis.document = "区民〔2019〕31号"
+need = [{ if = "残疾等级 == 一级", clause = "1", say = "持有一级残疾证" }]
+amount = { give = "300元", clause = "2" }
+"""
 
 
 @pytest.fixture(scope="module")
@@ -52,7 +66,7 @@ def test_payment_ends_on_the_rows_own_date_and_one_wrong_death_is_reversed(api):
     upload(api, "高龄津贴停发名单.csv", ["姓名,身份证号,停发原因,停发月份", f"{who(1)},病故,{month(1)}"])
     upload(api, "死亡核查表.csv", ["姓名,身份证号,核查结果,死亡日期", f"{who(2)},健在,",
                                    *(f"{who(at)},已死亡,{month(4)}-05" for at in (3, 4))])
-    api.secure.done("person", "reinstate", key(api, 3), "--why", "上门见到本人")
+    api.secure.done("person", "reinstate", key(api, 3), "--reason", "上门见到本人")
     lines = send(api, "ends")
     assert [yuan(lines, at) for at in range(5)] == [200, 300, 500, 500, 100]
     upload(api, "死亡核查表.csv", ["姓名,身份证号,核查结果,死亡日期", f"{who(3)},已死亡,{month(1)}-05"])
@@ -234,3 +248,17 @@ def test_an_export_has_the_readings_of_a_merged_duplicate(api):
     parts = api("Privacy/Export", resident_key=survivor)
     exported = [row for it in parts if it.table == "sensor_event" for row in it.rows]
     assert len(exported) == 1 and "watch-18" in exported[0]
+
+
+def test_a_letter_names_the_list_that_each_fact_came_from(api):
+    pushed = api("Subsidies/PushPolicy", text=CARE)
+    api.second("Subsidies/ChangePolicy", policy_id=pushed.policy_id, digest=pushed.digest, action="approve")
+    upload(api, "花名册.csv", roster([77]), day=f"{month(3)}-01", answers=["registration=community"])
+    disabled = ["姓名,残疾证号,残疾类别,残疾等级", f"{who(77)}41,肢体,一级"]
+    (listed,) = upload(api, "持证残疾人名单.csv", disabled, day=f"{month(2)}-20").lists
+    (later,) = upload(api, "花名册.csv", roster([77]), day=f"{month(1)}-07").lists
+    api("Subsidies/StepClaim", action="open", claim_id="sources", resident=key(api, 77), policy_id=pushed.policy_id)
+    decision = api.second("Subsidies/StepClaim", action="grant", claim_id="sources", reason="已核对").decision_id
+    text = api("Subsidies/GetPaper", decision_id=decision).text
+    (line,) = [it for it in text.splitlines() if it.strip().startswith("残疾等级")]
+    assert listed.department != later.department and listed.department in line and "20日" in line, text
