@@ -17,6 +17,7 @@ import { Consequences } from "./Consequences";
 import { job, startOver } from "./job";
 import { Receipt, total } from "./Receipt";
 import { refuse } from "./sentences";
+import { useTitles } from "./words";
 
 type ImportReceipt = Api["ImportReceipt"];
 
