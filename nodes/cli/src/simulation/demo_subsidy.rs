@@ -88,8 +88,10 @@ async fn pay(client: &Client, month: &str) -> anyhow::Result<()> {
         ..step("fund", "财务")
     };
     let draft = StepPayoutRequest { month: month.to_owned(), ..step("draft", CLERK) };
-    for request in [budget, draft, step("approve", HEAD), step("seal", CLERK), step("send", CLERK)]
-    {
+    // After its pay day, the simulated bureau lists the month as paid.
+    let listed = StepPayoutRequest { reason: "演示".to_owned(), ..step("pay_anyway", CLERK) };
+    let steps = [step("approve", HEAD), step("seal", CLERK), step("send", CLERK)];
+    for request in [budget, draft, listed].into_iter().chain(steps) {
         rpc!(client, subsidies_client.step_payout(request)).await?;
     }
     let request = ReadBatchFileRequest { batch_id: BATCH.to_owned() };

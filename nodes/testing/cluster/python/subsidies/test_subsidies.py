@@ -81,6 +81,7 @@ def test_an_application_is_decided_by_a_person_and_paid_once(office, tmp_path):
 
     done(ask("payout", "fund", POLICY, "--year", MONTH[:4], "--to", "1000", "--reason", "budget", "--by", "zhao"))
     done(ask("payout", "draft", "b-1", "--month", MONTH, "--by", "li"))
+    done(ask("payout", "listed", "pay_anyway", "b-1", "--by", "li", "--reason", "the list is simulated"))
     fails(ask("payout", "do", "approve", "b-1", "--by", "li"), REFUSED)
     for step, by in [("approve", "wang"), ("seal", "li"), ("send", "li")]:
         done(ask("payout", "do", step, "b-1", "--by", by))
