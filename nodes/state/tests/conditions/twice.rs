@@ -1,5 +1,6 @@
 //! One reading that several gateways hear is one, and a detector that speaks once is heard.
 
+use super::replays::replay;
 use super::street::{MINUTE_US, SECOND_US, Street};
 use rules::{AlertRule, Rules};
 use schema::{Condition, Severity};
@@ -129,8 +130,9 @@ fn what_a_detector_says_once_no_other_takes_back() {
         street.device(device, "smoke", "w0");
         street.now(device, "heartbeat", 1.0);
     }
-    // Too old to wake anybody when its minute is over.
-    street.at("b", "smoke", 1.0, street.now_us - 7 * 60 * MINUTE_US);
+    // History wakes nobody when its minute is over.
+    let long_ago_us = street.now_us - 7 * 60 * MINUTE_US;
+    replay(&mut street, "b", "smoke", 1.0, long_ago_us);
     street.wait(30 * SECOND_US);
     street.now("a", "smoke", 1.0);
     street.wait(40 * SECOND_US);

@@ -17,6 +17,7 @@ type Row = Vec<Option<String>>;
 
 /// Takes rows in the order of their watermarks.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent findings about one result")]
 pub(super) struct Batch {
     pub(super) position: SourcePosition,
     pub(super) watermark_column: Option<usize>,

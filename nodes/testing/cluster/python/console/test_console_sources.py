@@ -26,6 +26,7 @@ def test_a_sender_is_tried_and_connected_and_its_alarm_shows_its_position(tmp_pa
         browser.fill("产品的属性", "general＝呼叫")
         browser.click("试读")
         browser.see("没有“呼叫”这种类型")
+        browser.click("关闭")
         browser.fill("产品的属性", "general＝sos")
         browser.click("试读")
         browser.see("会产生预警：紧急呼叫")
