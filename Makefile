@@ -209,9 +209,9 @@ older: native ## The program of COMMIT, for test-python to upgrade from
 	@deploy/native/older $(COMMIT) $(abspath $(TARGET))
 
 upgrade: older program venv-all ## The rolling upgrade from COMMIT and back, under load; and the data of every release
+	@deploy/native/older 5e8836c $(abspath $(TARGET))
 	@HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/releases $(END_TO_END)/replication/test_identity.py
 
-drills: COMMIT := 5e8836c
 drills: older program venv-all ## The manual's emergency procedures under load: acknowledged against stored events
 	@HEARTH_DRILLS=all HEARTH_OLDER=$(abspath .native/older/$(COMMIT)/hearth) $(PYTEST) $(END_TO_END)/backups/test_drills.py
 

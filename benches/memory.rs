@@ -20,7 +20,7 @@ use schema::table::{Cell, Table, encode_row};
 use schema::{At, EntityKind, Kind};
 use scores::ScoreRecord;
 use simulate::{District, Plan, Sink};
-use state::{Command, Dedup, Level, State};
+use state::{Command, Dedup, State};
 use std::fmt::Write as _;
 
 const DISTRICT: u32 = 416_000;
@@ -69,7 +69,6 @@ fn measure(people: u32, (name, rhythm): (&str, Rhythm)) -> anyhow::Result<String
     let (people, _, homes) = district.counts();
     let before = allocated();
     let mut load = Load::default();
-    put(&mut load.state, 0, &Command::AgreeOn(Level::NEWEST))?;
     district.write(&mut load)?;
     let Load { mut state, devices, people: keys, rows } = load;
     let start_us = district.plan().start_us;

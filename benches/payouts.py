@@ -53,7 +53,7 @@ class Office:
         self.run("policy", "approve", *(file.stem for file in files), "--actor", "wang")
 
     def grant_all(self, policy: str) -> list[str]:
-        outcomes = json.loads(self.run("claim", "grant-all", "--policy", policy, "--by", "li", "--why", "免申即享"))
+        outcomes = json.loads(self.run("claim", "grant-all", "--policy", policy, "--by", "li", "--reason", "免申即享"))
         return [each["resident"] for each in outcomes if each["outcome"] == "granted"]
 
     def open_accounts(self, people: set[str]) -> None:

@@ -37,7 +37,7 @@ type Entry = (i64, Vec<Vec<u8>>);
 pub(crate) fn main() -> anyhow::Result<()> {
     let homes = std::env::args().skip(1).find_map(|word| word.parse().ok()).unwrap_or(HOMES);
     let mut state = State::new();
-    put(&mut state, BEGIN_US - district::PAUSE_US, &[Command::AgreeOn(Level::NEWEST).encode()]);
+    put(&mut state, BEGIN_US - district::PAUSE_US, &[Command::Found(Level::NEWEST).encode()]);
     district::registers(homes, |command| {
         put(&mut state, BEGIN_US - district::PAUSE_US, &[command]);
         drop(state.take_changes());

@@ -112,7 +112,7 @@ impl Run {
     }
 
     fn load(&mut self, district: &District) -> anyhow::Result<()> {
-        self.put(&Command::AgreeOn(Level::NEWEST))?;
+        self.put(&Command::Found(Level::NEWEST))?;
         for table in District::tables() {
             let rows = district.rows(table.name).context("a table of the district")?;
             for part in rows.chunks(ROWS_AT_ONCE) {

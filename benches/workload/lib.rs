@@ -121,7 +121,7 @@ pub fn registers(homes: Range<u32>) -> Vec<Rows> {
 
 /// A state that holds these tables of so many homes.
 pub fn state_of(homes: Range<u32>, tables: &[&str]) -> anyhow::Result<State> {
-    let mut state = State::new();
+    let mut state = State::founded();
     let mut index = 0;
     for (table, all) in
         registers(homes).into_iter().filter(|(table, _)| tables.contains(&table.name))

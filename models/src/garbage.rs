@@ -43,7 +43,6 @@ fn table(input: &[u8]) -> Said {
 fn onnx(input: &[u8]) -> Said {
     crate::mlflow::onnx_file(&String::from_utf8_lossy(input));
     let _ = graph::inline_weights(input, &|_, _, _| Ok(vec![0; 4]));
-    graph::takes_plain_tables(input, 1);
     let prepared = graph::prepare(input).map_err(told)?;
     for score in ["probabilities", "probability", "output_probability", "variable", "score", "y"] {
         for width in [1, 3, 16] {

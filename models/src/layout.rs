@@ -42,10 +42,6 @@ impl Layout {
         self.types.iter().any(|kind| *kind != ValueType::Number)
     }
 
-    pub fn sequence_count(&self) -> usize {
-        self.types.iter().filter(|kind| matches!(kind, ValueType::Sequence { .. })).count()
-    }
-
     /// In the order in which the file takes them.
     pub(crate) fn positions(&self, is_wanted: impl Fn(ValueType) -> bool) -> Vec<usize> {
         let mut all: Vec<_> =

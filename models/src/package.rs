@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 
 use crate::digest::{DIGEST_BYTES, sha256, sha256_hex};
 use crate::manifest::{Format, Manifest};
-use crate::{Background, Error, Golden, Layout, SIGNATURE, Signature, TensorSpec, feed, graph};
+use crate::{Background, Error, Golden, Layout, SIGNATURE, Signature, TensorSpec, feed};
 use features::{FeatureDef, FeatureView, ValueType};
 use registry::{Digests, check_name};
 
@@ -246,17 +246,6 @@ impl Package {
     pub fn with_file(mut self, name: &str, text: String) -> Result<Self, Error> {
         self.files.insert(name.to_owned(), text.into_bytes());
         Self::from_files(self.files)
-    }
-
-    /// Whether a program that feeds models nothing but whole rows of numbers, as tables, can load it.
-    pub fn is_plain_tabular(&self) -> bool {
-        let layout = self.layout();
-        let columns = if layout.optional.is_empty() { 0 } else { layout.features.len() };
-        !layout.has_payloads()
-            && layout.channels_first.is_none()
-            && (!self.manifest.is_bare() || self.golden().is_ok())
-            && (self.manifest.format != Format::Onnx
-                || graph::takes_plain_tables(self.model_bytes(), columns))
     }
 
     /// As [`Self::golden`]. The rows of a bare file may also hold the texts and sequences that its inputs take.

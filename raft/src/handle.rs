@@ -135,6 +135,11 @@ impl Raft {
         self.parts.roll.understood_by(others.filter(|id| *id != now.id))
     }
 
+    /// The members that answer, and whose programs understand less than this level.
+    pub fn members_older_than(&self, level: u32) -> Vec<u64> {
+        self.parts.roll.older_than(level)
+    }
+
     /// The address of the peer port, also if any free port was asked for.
     pub fn local_addr(&self) -> SocketAddr {
         self.parts.local_addr

@@ -158,6 +158,15 @@ impl Roll {
             .try_fold(self.level, |least, level| level.map(|level| least.min(level)))
     }
 
+    /// The members that answer, and whose programs understand less than this level.
+    pub(crate) fn older_than(&self, level: u32) -> Vec<u64> {
+        let since_us = self.now_us() - GONE_AFTER_US;
+        let known = self.known.lock();
+        let older =
+            known.levels.iter().filter(|(_, (own, at_us))| *own < level && *at_us >= since_us);
+        older.map(|(node, _)| *node).collect()
+    }
+
     /// A member has answered what it was asked at `asked_us`, when `committed` was committed. What it
     /// says of others counts from then on: a word that is passed on never grows younger.
     pub(crate) fn answered(&self, node: u64, asked_us: i64, committed: u64, reply: &RollReply) {
@@ -347,7 +356,9 @@ mod tests {
         // One was taken back to a program that does not know the question.
         roll.greeted(2, roll.now_us());
         assert_eq!(roll.understood_by([1, 2].into_iter()), Some(0));
+        assert_eq!(roll.older_than(4), [2]);
         pass(4.5).await;
+        assert!(roll.older_than(4).is_empty(), "a silent member may have been replaced");
         roll.answered(1, roll.now_us(), 1, &says(4));
         assert_eq!(roll.understood_by([1, 2].into_iter()), None);
         assert_eq!(roll.understood_by([1].into_iter()), Some(3));

@@ -188,14 +188,6 @@ impl RowsColumn {
         )
     }
 
-    /// Whether programs below level 8 cannot read it.
-    pub(crate) fn is_extended(&self, entity: EntityKind) -> bool {
-        self.via.is_some()
-            || self.filter.written().is_some()
-            || self.column >= self.table().original_width()
-            || self.is_of_cases_or_provider(entity)
-    }
-
     pub(crate) fn check(&self, entity: EntityKind, aggregate: Aggregate) -> Result<(), RowsError> {
         let (table, column) = (self.table().name, self.column());
         if self.selection(entity).is_none() {

@@ -1,8 +1,8 @@
 //! Which register rows a view reads, and the way from an entity to each of them.
 
-use crate::views::column::{ColumnPath, Step, Transform};
+use crate::views::column::{ColumnPath, Step};
 use crate::views::view::{FeatureView, Source};
-use schema::{EntityKind, civil, site};
+use schema::{civil, site};
 use std::collections::BTreeSet;
 
 /// A view reads the rows of `table` whose `column` holds the key that `path` leads to.
@@ -88,16 +88,6 @@ impl FeatureView {
     /// Whether a change to this table can change a value of the view, or add an entity to it.
     pub fn reads_table(&self, table: &str) -> bool {
         self.dependencies().iter().any(|dependency| dependency.table == table)
-    }
-
-    /// Whether it has an entity, or reads registers in a way, that programs below level 8 do not know.
-    pub fn reads_extended_rows(&self) -> bool {
-        !EntityKind::ORIGINAL.contains(&self.entity())
-            || self.definitions().iter().any(|feature| match &feature.source {
-                Source::Column { transform, .. } => *transform == Transform::Length,
-                Source::Rows { of, .. } => of.is_extended(self.entity()),
-                _ => false,
-            })
     }
 
     /// Refuses a view that reads columns of the site's own which are not declared so, or another table's events.

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::ModelScore;
 use crate::expressions::Expression;
 use crate::sequences::Sequence;
 use crate::views::chronicle::{RowsColumn, RowsError};
@@ -9,7 +10,6 @@ use crate::views::column::Transform;
 use crate::views::view::{
     FeatureDef, FeatureError, FeatureView, Head, RequestValue, Source, ViewError,
 };
-use crate::{Aggregate, ModelScore, Window};
 
 /// What a feature's `kind` says when it means every kind.
 const ANY_KIND: &str = "any";
@@ -98,42 +98,6 @@ impl TryFrom<ViewText> for FeatureView {
             helpers: text.helper.into_iter().map(FeatureDef::try_from).collect::<Result<_, _>>()?,
         };
         Self::new(head, features)
-    }
-}
-
-impl FeatureView {
-    /// Whether it has anything that programs below level 18 cannot read.
-    pub fn needs_level_18(&self) -> bool {
-        let is_new = |it: &FeatureDef| {
-            matches!(it.source, Source::Window { aggregate: Aggregate::NthLast(_), .. })
-        };
-        self.exact_quantiles().is_some()
-            || self.definitions().iter().any(is_new)
-            || self.linked_paths().next().is_some()
-    }
-
-    /// Whether the text of a valid view has anything that programs below level 17 cannot read.
-    pub fn needs_level_17(text: &str) -> bool {
-        let (Ok(written), Ok(view)) = (toml::from_str::<ViewText>(text), Self::parse(text)) else {
-            return false;
-        };
-        let mut windows =
-            written.helper.iter().chain(&written.feature).filter_map(|it| it.window.as_ref());
-        let is_new = |source: &Source| match source {
-            Source::Window { aggregate, filter, .. } => {
-                filter.is_some() || !aggregate.part().is_original() || aggregate.is_rhythm()
-            }
-            Source::Rows { of, aggregate, .. } => {
-                of.newest.is_some() || !aggregate.part().is_original()
-            }
-            Source::Column { transform, .. } => matches!(transform, Transform::AnyOf(_)),
-            Source::Score(_) => true,
-            Source::Expression(_) | Source::Sequence(_) => false,
-        };
-        view.exact_rows().is_some()
-            || view.site_table().is_some()
-            || view.definitions().iter().any(|it| it.default.is_nan() || is_new(&it.source))
-            || windows.any(|text| Window::ALL.iter().all(|tier| tier.to_string() != *text))
     }
 }
 

@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use metrics::Pipeline;
 use parking_lot::MappedRwLockReadGuard;
 use registry::Compared;
-use scores::{ModelReport, ScoreBatch, ScoreFormat, ScoringState, WatchDelta};
+use scores::{ModelReport, ScoreBatch, ScoringState, WatchDelta};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,7 +59,7 @@ impl Urgency {
 /// Everything that serving puts into the log.
 #[derive(Clone, Debug)]
 pub enum Write {
-    Scores(Box<ScoreBatch>, ScoreFormat),
+    Scores(Box<ScoreBatch>),
     Validation(Box<ModelReport>),
     ShadowComparison { name: String, version: String, compared: Compared },
     Monitoring(Vec<WatchDelta>),

@@ -30,7 +30,7 @@ class Refused(HearthError):
 
     @classmethod
     def from_headers(cls, message: str, is_unknown: bool, headers: Mapping[str, str]) -> Refused:
-        """The class of the headers' code. Without one, as from an older node, it is this class."""
+        """The class of the headers' code. Without one, it is this class."""
         code = headers.get(CODE_HEADER, cls.code)
         error = cls._by_code.get(code, cls)(message, is_unknown)
         error.code = code

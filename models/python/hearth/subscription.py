@@ -48,8 +48,7 @@ class Subscription:
                 cause = "the node has ended it"
                 try:
                     for update in self._stream:
-                        # Older nodes have no such field.
-                        if not getattr(update, "provisional", False):
+                        if not update.provisional:
                             self._request.update(from_log_index=update.log_index, from_seq=update.seq + 1)
                         yield update
                 except Refused as error:

@@ -34,7 +34,7 @@ pub use latest::LatestScores;
 pub use models::{ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
 pub use newest_scores::NewestScore;
 pub use score_features::FeatureInputs;
-pub use scoring_state::{Affected, Cursor, ScoreFormat, ScoringState};
+pub use scoring_state::{Affected, Cursor, ScoringState};
 pub use served::ServedScore;
 pub use touches::Touch;
 pub use turns::{ScoreAlert, ScoreRecord, Scores};

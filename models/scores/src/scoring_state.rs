@@ -14,15 +14,12 @@ pub trait ScoringState: Sync {
     fn clock_us(&self) -> i64;
     /// The cluster's compatibility level. Features may be computed differently after it has changed.
     fn level_number(&self) -> u32;
-    /// Whether every node can store a model's footprint with its version.
-    fn stores_footprints(&self) -> bool;
-    fn score_format(&self) -> ScoreFormat;
     fn zone(&self) -> &Zone;
     fn features(&self) -> &Store;
     fn rows(&self) -> &Rows;
     fn scoring(&self) -> &Scoring;
     fn inputs(&self) -> FeatureInputs<'_, Rows> {
-        FeatureInputs { rows: self.rows(), scores: &self.scoring().scores }
+        FeatureInputs { rows: self.rows(), scores: &self.scoring().scores, withdrawn: None }
     }
     /// The next page of all entities of a view; empty at the end.
     fn view_keys_after(
@@ -56,17 +53,6 @@ pub trait ScoringState: Sync {
     fn is_past(&self, at_us: i64, now_us: i64) -> bool;
     /// A time as the reasons of cases show it.
     fn timestamp(&self, at_us: i64) -> String;
-}
-
-/// What all nodes of a cluster can store of a score.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ScoreFormat {
-    /// Scores of residents only, by model file.
-    Residents,
-    /// Scores of any entity, by model version.
-    Entities,
-    /// The same with the [`crate::Basis`] of each.
-    WithBases,
 }
 
 /// How far [`ScoringState::keys_after`] has come. It stays valid while the state changes.

@@ -36,7 +36,7 @@ type Key = (String, String);
 #[derive(Default)]
 struct Work {
     /// The registry's revision, and whether it stores footprints.
-    revision: (u64, bool),
+    revision: u64,
     take_in: Vec<(Arc<ModelRecord>, Option<Verdict>)>,
     let_go: Vec<Key>,
 }
@@ -81,9 +81,9 @@ pub(crate) async fn follow_registry(serving: Arc<Serving>) {
     }
 }
 
-fn look(serving: &Serving, seen: Option<(u64, bool)>) -> Work {
+fn look(serving: &Serving, seen: Option<u64>) -> Work {
     let state = serving.host.state();
-    let revision = (state.scoring().registry.revision(), state.stores_footprints());
+    let revision = state.scoring().registry.revision();
     let mut work = Work { revision, ..Work::default() };
     if seen == Some(revision) {
         return work;
@@ -116,7 +116,7 @@ fn look(serving: &Serving, seen: Option<(u64, bool)>) -> Work {
             own.outcome == Outcome::Refused
                 || (own.outcome == Outcome::Ready
                     && own.checked_by == own_word
-                    && own.footprint.is_some() == state.stores_footprints())
+                    && own.footprint.is_some())
         });
         let is_rejected = own.is_some_and(|own| own.outcome == Outcome::Refused);
         if is_rejected || (is_same && is_told && !needs_load) {
@@ -185,7 +185,7 @@ async fn take_in(
 ) -> Result<(), ServingError> {
     let key = (record.name.clone(), record.version.clone());
     let outcome = look_and_load(serving, record, own.as_ref()).await;
-    let mut verdict = match outcome {
+    let verdict = match outcome {
         Ok(verdict) => verdict,
         Err(error) => {
             not_ready(serving, key, &error.to_string());
@@ -197,7 +197,6 @@ async fn take_in(
     } else {
         not_ready(serving, key, &verdict.said);
     }
-    verdict.footprint = verdict.footprint.filter(|_| serving.host.state().stores_footprints());
     let is_news = own.as_ref().is_none_or(|own| {
         own.outcome != verdict.outcome
             || own.checked_by != verdict.checked_by

@@ -10,7 +10,7 @@ use schema::table::{Cell, Table};
 use schema::{At, Changes};
 use schema::{EntityKind, Zone};
 use scores::Touch;
-use scores::{Affected, Cursor, ScoreFormat, Scoring, ScoringState};
+use scores::{Affected, Cursor, Scoring, ScoringState};
 use serving_host::{Error, Host, InputFeed, StateGuard, Urgency, Write};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -42,14 +42,6 @@ impl ScoringState for MemoryState {
 
     fn level_number(&self) -> u32 {
         0
-    }
-
-    fn stores_footprints(&self) -> bool {
-        false
-    }
-
-    fn score_format(&self) -> ScoreFormat {
-        ScoreFormat::WithBases
     }
 
     fn zone(&self) -> &Zone {
@@ -218,7 +210,7 @@ impl Host for MemoryHost {
                 return Err(Error::Unavailable("no quorum".to_owned()));
             }
             Ok(self.apply(|state, at| {
-                if let Write::Scores(batch, _) = write {
+                if let Write::Scores(batch) = write {
                     state.scoring.scores.store(at, &batch, &mut Changes::default());
                 }
                 Vec::new()

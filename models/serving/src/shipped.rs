@@ -17,9 +17,8 @@ macro_rules! package {
 /// The names and contents of a package's files.
 pub type Files = &'static [(&'static str, &'static [u8])];
 
-static FALL_DETECT: &[Files] = &[package!("fall_detect"), package!("fall_detect_2")];
-static HOME_HAZARD: &[Files] =
-    &[package!("home_hazard", "model.linfa"), package!("home_hazard_2", "model.linfa")];
+static FALL_DETECT: &[Files] = &[package!("fall_detect_2")];
+static HOME_HAZARD: &[Files] = &[package!("home_hazard_2", "model.linfa")];
 
 /// The models that a new cluster starts with, each with its versions.
 pub static SAFETY: [(&str, &[Files]); 2] =
@@ -30,10 +29,58 @@ pub static MODELS: &[&[Files]] = &[
     &[package!("fall_risk_2"), package!("fall_risk"), package!("fall_risk_4")],
     FALL_DETECT,
     HOME_HAZARD,
-    &[package!("subsidy_triage"), package!("subsidy_triage_3"), package!("subsidy_triage_4")],
-    &[package!("subsidy_approval", "model.linfa"), package!("subsidy_approval_2", "model.linfa")],
-    &[package!("activity", "model.linfa"), package!("activity_2", "model.linfa")],
-    &[package!("satisfaction"), package!("satisfaction_2")],
+    &[package!("subsidy_triage"), package!("subsidy_triage_4")],
+    &[package!("subsidy_approval_2", "model.linfa")],
+    &[package!("activity_2", "model.linfa")],
+    &[package!("satisfaction_2")],
+];
+
+/// A version that an earlier release contained, and that a site may still run.
+#[derive(Debug)]
+pub struct Superseded {
+    pub name: &'static str,
+    pub version: &'static str,
+    pub model_sha256: &'static str,
+    pub manifest_sha256: &'static str,
+}
+
+pub static SUPERSEDED: [Superseded; 6] = [
+    Superseded {
+        name: "fall_detect",
+        version: "1",
+        model_sha256: "8818a373065a971915e12bcc58cd1fd9aa3f561e70bd45050e9ddba5e09e6723",
+        manifest_sha256: "4b071c4fd7f67bae9699a0d8e6cdbdaf8101190ce839318b4c90e01460bd4466",
+    },
+    Superseded {
+        name: "home_hazard",
+        version: "1",
+        model_sha256: "2807d0a6508a0e423f975d14bafa72729b0f83c780e2ea5be5cbf8e53b7dfdf7",
+        manifest_sha256: "f9f6fc0343e243a5a3c97c0d5b72fd92dbf423f88b997445350cf38153f6dae1",
+    },
+    Superseded {
+        name: "subsidy_triage",
+        version: "3",
+        model_sha256: "654e66031957c1146e8dfd41cdd67156f3764b4439e34ba41c89e917d386eabb",
+        manifest_sha256: "267fc5ec30f4bbcf5569da4cc50268838300278437f799b687ee95e9c2c68822",
+    },
+    Superseded {
+        name: "subsidy_approval",
+        version: "1",
+        model_sha256: "8ca053f029f4cf4f7cb221a4d0007256e238485e2db7e244805bc43f9ce4e729",
+        manifest_sha256: "feb6ee3650c8dee1ebce4b8d7299a555633e657c9c462353002a3feb6a29df81",
+    },
+    Superseded {
+        name: "activity",
+        version: "1",
+        model_sha256: "35bab44849037f7de0e2f8f257bb1d0f1ef0a4dc9a3706c729f2abe398577634",
+        manifest_sha256: "804f7a5f4b17720a47ca702cbffa5b6f84be7487ff3e9fcd09b422471a654972",
+    },
+    Superseded {
+        name: "satisfaction",
+        version: "1",
+        model_sha256: "1550937fc3f71ee2bb31ca16568ecf527c63309075736ae77ca988f9fa82ad72",
+        manifest_sha256: "70f1092b937bd88b9219d65884a6f3cd521afdf9255ddf4110cf571bd09f71ad",
+    },
 ];
 
 /// Newer versions that are tuned for asking the resident first. Where nobody is asked they would flood the desk, so

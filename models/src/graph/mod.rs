@@ -23,7 +23,6 @@ use std::borrow::Cow;
 use numbers::*;
 
 pub(crate) use external::inline_weights;
-pub(crate) use inputs::takes_plain_tables;
 pub(crate) use origin::origin_of;
 
 use crate::Error;

@@ -1,7 +1,22 @@
 //! Wrong usage in one line, as every other error; whoever asks for help gets all of it.
 
 use crate::exit;
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
+
+/// A word that the parser does not know and has no good suggestion for.
+struct Hint {
+    /// How the usage line of the command begins.
+    command: &'static str,
+    typed: &'static str,
+    meant: &'static str,
+}
+
+const HINTS: [Hint; 4] = [
+    Hint { command: "hearth", typed: "--why", meant: "--reason" },
+    Hint { command: "hearth [", typed: "away", meant: "hearth absence" },
+    Hint { command: "hearth settings", typed: "zone", meant: "hearth settings time-zone" },
+    Hint { command: "hearth model kill", typed: "--undo", meant: "hearth model revive" },
+];
 
 /// Says what the parser has to say; gives the exit status.
 pub(crate) fn say(error: &clap::Error) -> i32 {
@@ -10,13 +25,22 @@ pub(crate) fn say(error: &clap::Error) -> i32 {
         let _ = error.print();
         return exit::DONE;
     }
-    eprintln!("hearth: {}", one_line(error.kind(), &error.render().to_string()));
+    eprintln!("hearth: {}", one_line(error));
     exit::USAGE
 }
 
 /// What is wrong, what might have been meant, and how it is written.
-fn one_line(kind: ErrorKind, text: &str) -> String {
+fn one_line(error: &clap::Error) -> String {
+    let (kind, text) = (error.kind(), error.render().to_string());
     let usage = text.lines().find_map(|line| line.trim().strip_prefix("Usage: "));
+    let typed = error.get(ContextKind::InvalidArg).or(error.get(ContextKind::InvalidSubcommand));
+    let hint = HINTS.iter().find(|hint| {
+        typed.is_some_and(|it| it.to_string() == hint.typed)
+            && usage.is_some_and(|it| it.starts_with(hint.command))
+    });
+    if let Some(Hint { typed, meant, .. }) = hint {
+        return format!("'{typed}' is not known: write '{meant}'; --help says more");
+    }
     let usage = usage.map_or_else(String::new, |usage| format!("; usage: {usage}"));
     // Nothing was typed after the command: the parser's text is its whole help.
     if kind == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
@@ -38,7 +62,7 @@ mod tests {
 
     fn said(words: &[&str]) -> String {
         let error = Cli::try_parse_from(std::iter::once(&"hearth").chain(words)).unwrap_err();
-        one_line(error.kind(), &error.render().to_string())
+        one_line(&error)
     }
 
     #[test]
@@ -48,6 +72,12 @@ mod tests {
             (&["alert", "show"], ["<ALERT_ID>", "usage: hearth alert show"]),
             (&["alert", "list", "--limit", "many"], ["many", "--limit"]),
             (&["alrt"], ["alrt", "'alert'"]),
+            (&["model", "kill", "m", "--why", "x"], ["--why", "'--reason'"]),
+            (&["model", "kill", "m", "--undo"], ["--undo", "'hearth model revive'"]),
+            (&["away", "list"], ["away", "'hearth absence'"]),
+            (&["account", "totp", "enroll"], ["enroll", "'enrol'"]),
+            (&["settings", "timezone", "UTC"], ["timezone", "'time-zone'"]),
+            (&["settings", "zone", "UTC"], ["zone", "'hearth settings time-zone'"]),
             (&["alert"], ["usage: hearth alert", "--help"]),
             (&[], ["usage: hearth", "--help"]),
         ] {

@@ -24,27 +24,29 @@ use tracing_subscriber::{EnvFilter, Layer as _, Registry};
 
 /// What is said if `RUST_LOG` says nothing.
 const USUAL: &str = "info,openraft=warn,raft_log=warn,chunked_wal=warn,ort=warn";
-/// The log targets that `nodes` stands for in `RUST_LOG`. [`MOVED`] expands `doors`.
-const NODES: [&str; 7] = ["doors", "hearth", "inference", "priority", "replica", "serving", "tls"];
-/// What verbose levels are about beside them.
-const LIBRARIES: [&str; 5] = ["backups", "city", "raft", "sources", "warehouse"];
-/// Log targets of released programs, and where that code is now.
-const MOVED: [(&str, &str); 15] = [
-    ("doors", "server"),
-    ("doors", "handlers"),
-    ("doors", "ingest_api"),
-    ("doors", "live_api"),
-    ("doors", "operations_api"),
-    ("doors::access", "accounts_api"),
-    ("server", "handlers"),
-    ("server", "ingest_api"),
-    ("server", "operations_api"),
-    ("server::access", "accounts_api"),
-    ("inference", "authorization"),
-    ("doors::cluster::bucket", "s3"),
-    ("doors::events::mqtt", "mqtt"),
-    ("doors::notices", "notify"),
-    ("hearth::cli::serve", "hearth::serve"),
+/// The crates that a verbose level raises.
+const CRATES: [&str; 21] = [
+    "accounts_api",
+    "authorization",
+    "backups",
+    "city",
+    "handlers",
+    "hearth",
+    "inference",
+    "ingest_api",
+    "live_api",
+    "mqtt",
+    "notify",
+    "operations_api",
+    "priority",
+    "raft",
+    "replica",
+    "s3",
+    "server",
+    "serving",
+    "sources",
+    "tls",
+    "warehouse",
 ];
 /// A file that has grown to this is kept once more under its name with `.before`.
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -70,7 +72,7 @@ pub(crate) fn start(is_json: bool) {
     let usual = std::env::var("RUST_LOG")
         .ok()
         .filter(|text| EnvFilter::try_new(text).is_ok())
-        .map_or_else(|| USUAL.to_owned(), |text| by_crate(&text));
+        .unwrap_or_else(|| USUAL.to_owned());
     let (filter, handle) = Reload::new(Levels::new(&usual, &Switches::default()));
     let text = tracing_subscriber::fmt::format().with_timer(Clock);
     let shows_peer_failures = usual != USUAL && usual.contains("openraft");
@@ -84,54 +86,6 @@ pub(crate) fn start(is_json: bool) {
         // Nobody else sets it: a second subscriber is refused above.
         drop(LOG.set(log));
     }
-}
-
-fn split(directives: &str) -> impl Iterator<Item = &str> {
-    let mut depth = 0_u32;
-    directives.split(move |letter| {
-        match letter {
-            '[' | '{' => depth += 1,
-            ']' | '}' => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        // The fields of a span have commas between them, too.
-        letter == ',' && depth == 0
-    })
-}
-
-/// Repeats each directive for the new names of the code that it used to cover.
-fn with_moved_targets(directives: &str) -> String {
-    let mut added = Vec::new();
-    for part in split(directives).map(str::trim) {
-        let (target, rest) = part.split_at(part.find(['[', '=']).unwrap_or(part.len()));
-        for (old, new) in MOVED {
-            let covers = !target.is_empty() && old.starts_with(target);
-            if let Some(module) = target.strip_prefix(old).or(covers.then_some("")) {
-                added.push((target.len(), format!("{new}{module}{rest},")));
-            }
-        }
-    }
-    // The last directive for a target wins, so the most specific one goes last.
-    added.sort_by_key(|(length, _)| *length);
-    added.into_iter().map(|(_, directive)| directive).collect::<String>() + directives
-}
-
-/// Directives of `RUST_LOG` with each for `nodes`, or for a module of it, put as one for every crate of a node.
-fn by_crate(directives: &str) -> String {
-    let spread = split(directives).flat_map(|part| {
-        let rest = part.trim().strip_prefix("nodes");
-        let Some(rest) = rest.filter(|rest| rest.is_empty() || rest.starts_with([':', '[', '=']))
-        else {
-            return vec![part.to_owned()];
-        };
-        let all = NODES.iter().map(|own| format!("{own}{rest}"));
-        // The first module of the path may be one of the crates.
-        let module = rest.strip_prefix("::").filter(|module| {
-            NODES.iter().any(|own| module.split([':', '[', '=']).next() == Some(own))
-        });
-        all.chain(module.map(str::to_owned)).collect()
-    });
-    spread.collect::<Vec<_>>().join(",")
 }
 
 /// Lets `set` change the switches; all of its changes are made or, if it fails, none.
@@ -173,9 +127,9 @@ impl Levels {
             1 => "debug",
             _ => "trace",
         };
-        let raised = NODES.iter().chain(&LIBRARIES).filter(|_| !level.is_empty());
+        let raised = CRATES.iter().filter(|_| !level.is_empty());
         let text = raised.fold(usual.to_owned(), |text, own| text + "," + own + "=" + level);
-        let usual = EnvFilter::builder().parse_lossy(with_moved_targets(&text));
+        let usual = EnvFilter::builder().parse_lossy(text);
         let Switches { info, warning, error, .. } = *switches;
         Self { usual, info, warning, error }
     }
@@ -312,57 +266,14 @@ mod tests {
     }
 
     #[test]
-    fn nodes_stands_for_every_crate_of_a_node() {
-        let on = |directives: &str| {
-            let filter = Levels::new(&by_crate(directives), &Switches::default());
-            let log = tracing_subscriber::fmt::layer().with_writer(io::sink).with_filter(filter);
-            tracing::subscriber::with_default(tracing_subscriber::registry().with(log), || {
-                [
-                    tracing::enabled!(target: "hearth::node", Level::DEBUG),
-                    tracing::enabled!(target: "serving::follow", Level::DEBUG),
-                    tracing::enabled!(target: "raft::log", Level::DEBUG),
-                ]
-            })
-        };
-        assert_eq!(on("info,nodes=debug"), [true, true, false]);
-        assert_eq!(on("nodes"), [true, true, false]);
-        assert_eq!(on("info,nodes::serving=trace"), [false, true, false]);
-        assert_eq!(on("info,nodes::node=debug,raft=debug"), [true, false, true]);
-        assert_eq!(on("info,nodesome=debug"), [false; 3]);
-        assert_eq!(by_crate("a[b{c=1,d=2}]=info,warn"), "a[b{c=1,d=2}]=info,warn");
-    }
-
-    #[test]
     fn every_crate_is_told_of() {
-        let moved = MOVED.map(|(_, new)| new);
-        let known = [NODES.as_slice(), &LIBRARIES, &moved].concat();
         let packages = include_str!("../../../Cargo.lock").split("[[package]]");
         let ours = packages.filter(|package| !package.contains("source = "));
         let ours = ours.filter(|package| !package.contains("name = \"workspace-hack\""));
         for package in ours.filter(|package| package.contains("\"tracing\",")) {
             let name = package.split('"').nth(1).unwrap().replace('-', "_");
-            assert!(known.contains(&name.as_str()), "{name} logs, and no verbose level covers it");
+            assert!(CRATES.contains(&name.as_str()), "{name} logs, and no verbose level covers it");
         }
-    }
-
-    #[test]
-    fn released_targets_follow_the_code_that_moved() {
-        let on = |directives: &str| {
-            let filter = Levels::new(&by_crate(directives), &Switches::default());
-            let log = tracing_subscriber::fmt::layer().with_writer(io::sink).with_filter(filter);
-            tracing::subscriber::with_default(tracing_subscriber::registry().with(log), || {
-                [
-                    tracing::enabled!(target: "server::http", Level::DEBUG),
-                    tracing::enabled!(target: "mqtt::session", Level::DEBUG),
-                    tracing::enabled!(target: "notify::outbox", Level::DEBUG),
-                ]
-            })
-        };
-        assert_eq!(on("info"), [false; 3]);
-        assert_eq!(on("info,doors=debug"), [true; 3]);
-        assert_eq!(on("mqtt=warn,nodes=debug"), [true, false, true]);
-        assert_eq!(on("info,doors::events=debug"), [false, true, false]);
-        assert_eq!(on("doors::notices=debug,doors=warn"), [false, false, true]);
     }
 
     #[test]

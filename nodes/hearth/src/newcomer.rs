@@ -314,9 +314,7 @@ fn advise(config: &Config, own: u64, is_empty: bool, answers: &[Option<StatusRes
     {
         return Advice::Join;
     }
-    // An older program does not say who has left: there a gap among the ids counts as well.
-    let has_left = leader.left_node_ids.contains(&own)
-        || (leader.standing.is_empty() && own < leader.next_node_id);
+    let has_left = leader.left_node_ids.contains(&own);
     match leader.members.iter().find(|known| known.id == own) {
         Some(known) if known.matched_index == 0 => return Advice::Enter,
         Some(_) => return Advice::Lost(format!("node {own} as a learner that had entries")),

@@ -109,11 +109,6 @@ fn a_disk_is_lost_where_the_cluster_knows_its_node() {
     let mut removed = seen(&[]);
     removed[0].as_mut().unwrap().left_node_ids = vec![3];
     assert!(is_lost(&advise(&config, 3, true, &removed)));
-    // An older program has no such list.
-    let mut removed = seen(&[]);
-    let leader = removed[0].as_mut().unwrap();
-    (leader.standing, leader.next_node_id) = (String::new(), 4);
-    assert!(is_lost(&advise(&config, 3, true, &removed)));
 }
 
 #[test]

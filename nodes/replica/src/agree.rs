@@ -6,9 +6,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const LOOK: Duration = Duration::from_millis(500);
+/// The same while nothing can be written.
+const LOOK_AT_FIRST: Duration = Duration::from_millis(20);
 /// For so long after the last node was replaced, one can be taken back to the older program.
 const SETTLE: Duration = Duration::from_hours(24);
-/// Within this time the nodes of a new cluster have agreed; its first commands wait for that.
+/// The first agreement waits so long for a member that does not answer. If that one comes back with a program
+/// from before 1.1, it stops.
+const SILENT: Duration = Duration::from_secs(2);
+/// Within this time the nodes have made their first agreement; commands wait for that.
 const FOUND: Duration = Duration::from_secs(5);
 
 /// Why a command is refused that a node of an older program could not read.
@@ -29,9 +34,10 @@ pub enum NotYet {
     Raft(#[from] raft::Error),
 }
 
-/// On the leader: a new cluster agrees at once, one that was upgraded after a day without an older node.
+/// On the leader: founds a new cluster and raises data from before 1.1 to that level, both at once. An upgrade from
+/// there is finished after a day without an older node.
 pub(crate) async fn agree(replica: Arc<Replica>) {
-    let mut since = None;
+    let (mut leads_since, mut can_finish_since) = (None, None);
     loop {
         let level = replica.machine().read().level();
         if level >= Level::INTEGRITY
@@ -39,34 +45,85 @@ pub(crate) async fn agree(replica: Arc<Replica>) {
         {
             tracing::debug!(%error, "the cluster has no identity yet");
         }
-        tokio::time::sleep(LOOK).await;
-        let Some(understood) = replica.next_level().filter(|_| replica.raft().is_leader()) else {
-            since = None;
-            continue;
+        let leads = replica.raft().is_leader();
+        let next = replica.next_level().filter(|_| leads);
+        leads_since = leads.then(|| leads_since.unwrap_or_else(Instant::now));
+        can_finish_since = next.map(|_| can_finish_since.unwrap_or_else(Instant::now));
+        let command = if level < Level::V1 {
+            leads_since.and_then(|since| replica.first_agreement(level, since.elapsed()))
+        } else {
+            let is_settled = can_finish_since.is_some_and(|since| since.elapsed() >= SETTLE);
+            next.filter(|_| is_settled).map(Command::AgreeOn)
         };
-        let is_settled = since.get_or_insert_with(Instant::now).elapsed() >= SETTLE;
-        // Only founding gives an identity before the first agreement, so a restart does not hide a new cluster.
-        let is_new = level == Level::default() && replica.raft().has_identity();
-        if !is_settled && !is_new {
-            continue;
+        if let Some(command) = command {
+            match replica.propose(&command).await {
+                Ok(_) => tracing::info!(?command, "all nodes agree on what is written"),
+                Err(error) => tracing::debug!(%error, "the agreement was not committed"),
+            }
         }
-        match replica.propose(&Command::AgreeOn(understood)).await {
-            Ok(_) => tracing::info!(level = understood.0, "all nodes agree on what is written"),
-            Err(error) => tracing::debug!(%error, "the agreement was not committed"),
+        tokio::time::sleep(if level < Level::V1 { LOOK_AT_FIRST } else { LOOK }).await;
+    }
+}
+
+/// Says in the log what to do about members that are too old, whenever they change.
+pub(crate) async fn report_old_members(replica: Arc<Replica>) {
+    let mut reported = None;
+    while replica.machine().read().level() < Level::V1 {
+        let advice = replica.advice_on_old_members();
+        if let Some(advice) = advice.as_ref().filter(|it| reported.as_ref() != Some(*it)) {
+            tracing::error!("{advice}");
         }
+        reported = advice;
+        tokio::time::sleep(LOOK).await;
     }
 }
 
 impl Replica {
+    /// What makes the cluster writable, unless a member's program is too old or not known yet.
+    fn first_agreement(&self, level: Level, led_for: Duration) -> Option<Command> {
+        let raft = self.raft();
+        let is_known = self.understood().is_some() || led_for >= SILENT;
+        if !is_known || !raft.members_older_than(Level::V1.0).is_empty() {
+            return None;
+        }
+        // Only founding gives an identity before the first agreement, so a restart does not hide a new cluster.
+        let is_new = level == Level::FIRST && raft.has_identity();
+        Some(if is_new && raft.members_older_than(Level::NEWEST.0).is_empty() {
+            Command::Found(Level::NEWEST)
+        } else {
+            Command::AgreeOn(Level::V1)
+        })
+    }
+
+    fn advice_on_old_members(&self) -> Option<String> {
+        let old = self.raft().members_older_than(Level::V1.0);
+        let ids = old.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+        (!old.is_empty()).then(|| {
+            format!(
+                "node {ids} runs a program from before 1.1, beside which this one writes nothing: stop all nodes, \
+                 install this program on each, and start them together"
+            )
+        })
+    }
+
+    /// Why nothing can be written yet, until the cluster's first agreement.
+    pub fn awaited_agreement(&self) -> Option<String> {
+        let level = self.machine().read().level();
+        (level < Level::V1).then(|| {
+            let advice = self.advice_on_old_members();
+            advice.unwrap_or_else(|| "the nodes have not agreed yet on what is written".to_owned())
+        })
+    }
+
     /// Refuses a command that a node of an older program could not read.
-    pub async fn until_all_know(&self, command: &[u8]) -> Result<(), raft::Error> {
-        if Level::default().allows(command) {
+    pub(crate) async fn until_all_know(&self, command: &[u8]) -> Result<(), raft::Error> {
+        if Level::FIRST.allows(command) {
             return Ok(());
         }
         self.until_level(|level| level.allows(command)).await
     }
 
-    /// Waits for the agreement of a new cluster; refuses where a node of an older program could still come back.
+    /// Waits for the cluster's first agreement; refuses where a node of an older program could still come back.
     pub async fn until_level(&self, is_enough: impl Fn(Level) -> bool) -> Result<(), raft::Error> {
         let mut applied = self.machine().watch_applied();
         let is_known = || is_enough(self.machine().read().level());
@@ -76,9 +133,15 @@ impl Replica {
             }
             Ok::<(), raft::Error>(())
         };
-        tokio::time::timeout(FOUND, known)
-            .await
-            .unwrap_or_else(|_| Err(raft::Error::Refused(UPGRADING.to_owned())))
+        tokio::time::timeout(FOUND, known).await.unwrap_or_else(|_| {
+            if self.machine().read().level() >= Level::V1 {
+                return Err(raft::Error::Refused(UPGRADING.to_owned()));
+            }
+            // Senders retry these, and try other nodes.
+            Err(self
+                .advice_on_old_members()
+                .map_or(raft::Error::NoLeader, raft::Error::Unreachable))
+        })
     }
 
     /// What the programs of all members understand; none while one of them does not answer.

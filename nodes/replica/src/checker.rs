@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn a_hash_is_of_what_a_snapshot_holds() {
-        let state = state::State::new();
+        let state = state::State::founded();
         let bytes = state.to_bytes().unwrap();
         let digest = digest(Box::new(move |to| to.write_all(&bytes))).unwrap();
         let other = super::digest(Box::new(|to| to.write_all(b"something else"))).unwrap();

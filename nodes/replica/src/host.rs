@@ -5,7 +5,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use metrics::Pipeline;
 use parking_lot::RwLockReadGuard;
-use scores::{ScoreBatch, ScoreFormat, ScoringState};
+use scores::ScoringState;
 use serving_host::{Error, Host, InputFeed, StateGuard, Urgency, Write};
 use state::{Command, Reply};
 use std::collections::BTreeSet;
@@ -69,7 +69,10 @@ impl Host for Replica {
 
     fn prepare(&self, write: Write) -> Bytes {
         Bytes::from(self.encode(&match write {
-            Write::Scores(batch, format) => store_scores(batch, format),
+            Write::Scores(batch) => {
+                let bases = batch.scores.iter().map(|score| score.basis).collect();
+                Command::StoreScoresWithBases(batch, bases)
+            }
             Write::Validation(report) => match report.verdict.footprint {
                 Some(footprint) => Command::ReportMeasuredModel(report, footprint),
                 None => Command::ReportModel(report),
@@ -96,20 +99,5 @@ impl Host for Replica {
                 Err(error) => Err(Error::Failed(error.to_string())),
             }
         })
-    }
-}
-
-fn store_scores(batch: Box<ScoreBatch>, format: ScoreFormat) -> Command {
-    match format {
-        ScoreFormat::WithBases => {
-            let bases = batch.scores.iter().map(|score| score.basis).collect();
-            Command::StoreScoresWithBases(batch, bases)
-        }
-        ScoreFormat::Entities => Command::StoreScores(batch),
-        ScoreFormat::Residents => Command::RecordScores {
-            residents: batch.scores.iter().map(|score| score.entity.clone()).collect(),
-            read_index: batch.scores.iter().map(|score| score.read_index).min().unwrap_or_default(),
-            scores: batch.scores.iter().map(|score| batch.record(score)).collect(),
-        },
     }
 }

@@ -1,6 +1,6 @@
 //! The running member: proposes, reads, waits, and steps aside.
 
-use crate::agree::agree;
+use crate::agree::{agree, report_old_members};
 use crate::checker;
 use crate::derived::{Derived, follow_members};
 use crate::error::{End, Error};
@@ -88,6 +88,7 @@ impl Replica {
         let others = [
             tokio::spawn(tick(Arc::clone(self))),
             tokio::spawn(agree(Arc::clone(self))),
+            tokio::spawn(report_old_members(Arc::clone(self))),
             tokio::spawn(crate::erasure::compact(Arc::clone(self))),
             tokio::spawn(crate::identities::follow_data_key(Arc::clone(self))),
             tokio::spawn(crate::files::follow(Arc::clone(self))),

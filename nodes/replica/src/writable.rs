@@ -101,6 +101,7 @@ pub(crate) fn may_use_reserve(command: &Command) -> bool {
             | Command::BeginSilence(_)
             | Command::EndSilence { .. }
             | Command::AgreeOn(_)
+            | Command::Found(_)
             | Command::CheckState { .. }
             | Command::ReportState { .. }
             | Command::SealMonth(_)

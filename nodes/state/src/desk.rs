@@ -105,21 +105,6 @@ pub enum DeskStep {
     },
 }
 
-impl DeskStep {
-    /// Whether the step came with level 17.
-    pub(crate) fn needs_attribution(&self) -> bool {
-        matches!(
-            self,
-            Self::Absence { .. }
-                | Self::AddVisit { .. }
-                | Self::Task { .. }
-                | Self::SetTaskRules(_)
-                | Self::Drill { .. }
-                | Self::SetChannel { .. }
-        )
-    }
-}
-
 pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
     match step {
         DeskStep::LogCall { alert_id, actor, action_id, call } => {

@@ -1,9 +1,7 @@
 //! Applies absences and outages to the findings of models, and keeps the table `monitoring_pause` for views.
 
-use crate::{Command, DeskStep, Level, State};
+use crate::{DeskStep, Level, State};
 use cases::Raise;
-use features::FeatureView;
-use registers::imports::{Operation, Step};
 use registers::{AbsenceStep, Directory};
 use rules::Pause;
 use schema::table::Cell;
@@ -90,20 +88,4 @@ fn pause_row(at: At, dwelling: &str, Pause { cause, began_us, ended_us }: Pause)
         ended_us.map_or(Cell::Null, |ended_us| Cell::Int((ended_us - began_us) / 1_000_000)),
         Cell::Int(at.index as i64),
     ]
-}
-
-/// Whether a command names a table that programs below [`Level::ATTRIBUTION`] do not have.
-pub(crate) fn needs_pauses(command: &Command) -> bool {
-    match command {
-        Command::UpsertRows { table, .. } => table == "absence",
-        Command::DeclareFeed(spec) => spec.table == "absence",
-        Command::StepImport(step) => {
-            matches!(&**step, Step::Write { operation: Operation::Declare(spec), .. } if spec.table == "absence")
-        }
-        Command::StepDesk(step) => step.needs_attribution(),
-        Command::PushView { text, .. } => {
-            FeatureView::parse(text).is_ok_and(|view| view.reads_table("monitoring_pause"))
-        }
-        _ => false,
-    }
 }

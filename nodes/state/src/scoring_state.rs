@@ -1,15 +1,20 @@
 //! The state as model serving reads it.
 
-use crate::{Entities, Level, State};
+use crate::{Entities, State};
 use features::{FeatureView, Store};
 use registers::Rows;
 use schema::table::{Cell, Table};
 use schema::{EntityKind, Zone};
-use scores::{Affected, Cursor, ScoreFormat, Scoring, ScoringState};
+use scores::{Affected, Cursor, Scoring, ScoringState};
 
 impl ScoringState for State {
     fn applied(&self) -> u64 {
         self.applied
+    }
+
+    fn inputs(&self) -> scores::FeatureInputs<'_, Rows> {
+        let (rows, withdrawn) = (&self.registers.rows, Some(&self.registers.tombstones));
+        scores::FeatureInputs { rows, scores: &self.scoring.scores, withdrawn }
     }
 
     fn clock_us(&self) -> i64 {
@@ -18,20 +23,6 @@ impl ScoringState for State {
 
     fn level_number(&self) -> u32 {
         self.level.0
-    }
-
-    fn stores_footprints(&self) -> bool {
-        self.level >= Level::DEVICES
-    }
-
-    fn score_format(&self) -> ScoreFormat {
-        if self.level >= Level::ATTRIBUTION {
-            ScoreFormat::WithBases
-        } else if self.level >= Level::STREAM_SCORING {
-            ScoreFormat::Entities
-        } else {
-            ScoreFormat::Residents
-        }
     }
 
     fn zone(&self) -> &Zone {

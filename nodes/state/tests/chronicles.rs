@@ -1,7 +1,7 @@
 //! Features of rows that somebody has several of: what all the rows say, looked at one by one, while they are
 //! corrected, taken back and given to somebody else.
 
-use features::{FeatureVector, FeatureView, Status};
+use features::{FeatureVector, Status};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use registers::{FeedRow, FeedSpec, ToldRow};
@@ -66,7 +66,7 @@ struct District {
 impl District {
     fn new() -> Self {
         let mut district = Self { state: State::new(), random: StdRng::seed_from_u64(7) };
-        district.apply(&Command::AgreeOn(Level::NEWEST));
+        district.apply(&Command::Found(Level::NEWEST));
         for text in [CARE, ACTIVITY] {
             let push = Command::PushView { text: text.to_owned(), author: "ann".to_owned() };
             assert_eq!(district.apply(&push), Reply::Done);
@@ -295,22 +295,4 @@ fn whom_no_register_knows_has_defaults() {
     let vector = district.read("care", "nobody", at_us, district.state.rows());
     assert_eq!(vector.statuses, [Status::NotFound; 8]);
     assert_eq!(vector.values, [-1.0, 0.0, 0.0, -1.0, -1.0, -1.0, -1.0, -2.0]);
-}
-
-#[test]
-fn such_a_view_waits_until_all_nodes_can_read_it() {
-    let push = |text: &str| Command::PushView { text: text.to_owned(), author: "ann".to_owned() };
-    let later = push(CARE);
-    let once = Command::Once { id: 3, command: Box::new(later.clone()) };
-    for later in [later.encode(), once.encode()] {
-        assert!(!Level(0).allows(&later) && !Level(1).allows(&later));
-        assert!(Level::CHRONICLES.allows(&later));
-    }
-    let released = CARE.replace("rows = 'assessment', of = 'level1_5'", "kind = 'door'");
-    let released: String =
-        released.lines().filter(|line| !line.contains("rows = ")).collect::<Vec<_>>().join("\n");
-    let released = released
-        .replace("{ name = 'a_visit', expression = 'minutes / visits', default = -2 },", "");
-    assert!(FeatureView::parse(&released).is_ok());
-    assert!(Level(0).allows(&push(&released).encode()));
 }

@@ -54,7 +54,7 @@ impl Office {
         let district = District::generate(&plan).unwrap();
         let (state, now_us) = (State::new(), plan.start_us);
         let mut office = Self { state, now_us, longest: Duration::ZERO, entries: 0 };
-        office.says(&Command::AgreeOn(Level::NEWEST));
+        office.says(&Command::Found(Level::NEWEST));
         for name in TABLES {
             let rows: Vec<Vec<u8>> =
                 district.rows(name).unwrap().iter().map(|row| encode_row(row).unwrap()).collect();

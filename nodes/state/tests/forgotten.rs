@@ -58,7 +58,7 @@ fn tell(state: &mut State, seq: u64) {
 
 fn district() -> State {
     let mut state = State::new();
-    apply(&mut state, &Command::AgreeOn(Level::NEWEST));
+    apply(&mut state, &Command::Found(Level::NEWEST));
     for feed in ["a", "b"] {
         let (feed, department, table) = (feed.to_owned(), feed.to_owned(), "resident".to_owned());
         let columns = ["name_mask", "id_mask", "sex"].map(str::to_owned).to_vec();
@@ -117,10 +117,6 @@ fn a_slip_forgets_nobody() {
     assert!(matches!(said, Reply::Refused(Refusal::NotFound(said)) if said.contains("\"r11\"")));
     assert!(state.rows().text("resident", "r1", "name_mask").is_some());
     assert_eq!(apply(&mut state, &forget(&["r11", "x"], true)), Reply::Upserted { rows: 2 });
-    assert!(
-        !Level::ACCOUNTS.allows(&forget(&["r1"], false).encode()),
-        "older nodes do not know it"
-    );
 }
 
 #[test]
@@ -131,7 +127,6 @@ fn an_erasure_and_a_restriction_hold_after_a_snapshot() {
     let restrict = Command::Restrict { key: "r2".to_owned(), lift: false, actor, reason };
     assert!(has_secret(&mut state));
     for command in [Command::Erase(Box::new(erasure)), restrict] {
-        assert!(!Level::INTEGRITY.allows(&command.encode()));
         assert_eq!(apply(&mut state, &command), Reply::Done);
     }
     let mut restored = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();

@@ -1,7 +1,4 @@
 //! What a released program stored opens, and begins to be written anew only when all nodes agree.
-//!
-//! `SetFeedReading` shows how a command and a section are added (README.md): neither is written before the
-//! nodes agree on the level that has them.
 
 use flate2::read::GzDecoder;
 use rules::{RulePush, Rules};
@@ -95,16 +92,47 @@ fn set_reading(feed: &str, reading: &str) -> Command {
 
 #[test]
 fn a_command_is_written_from_its_level_on() {
-    let command = set_reading("registry", "[headings]");
-    let once = Command::Once { id: u128::MAX, command: Box::new(command.clone()) };
-    for later in [command.encode(), once.encode()] {
-        assert!(!Level(0).allows(&later) && !Level(1).allows(&later));
-        assert!(Level::FEED_READINGS.allows(&later) && Level::NEWEST.allows(&later));
+    let cases = [
+        (Command::Tick, Level::FIRST),
+        (Command::Found(Level::NEWEST), Level::FIRST),
+        (Command::IngestEvents { events: Vec::new() }, Level::V1),
+        (set_reading("registry", "[headings]"), Level::V1),
+        (Command::ReportUnreadable(Vec::new()), Level::V2),
+    ];
+    for (command, first) in cases {
+        let once = Command::Once { id: u128::MAX, command: Box::new(command.clone()) };
+        for level in (0..=Level::NEWEST.0).map(Level) {
+            let allowed = [&command, &once].map(|it| level.allows(&it.encode()));
+            assert_eq!(allowed, [level >= first; 2], "{command:?} at {level:?}");
+        }
     }
-    let ticks = Command::Once { id: 7, command: Box::new(Command::Tick) };
-    for released in [Command::Tick, ticks, Command::AgreeOn(Level::NEWEST)] {
-        assert!(Level(0).allows(&released.encode()), "{released:?}");
-    }
+}
+
+#[test]
+fn only_the_founding_command_begins_a_new_cluster() {
+    let after = |commands: &[Command]| {
+        let mut state = State::new();
+        for command in commands {
+            apply(&mut state, command);
+        }
+        (state.level(), state.desk().founded_us)
+    };
+    let (found, agree) = (Command::Found(Level::V2), Command::AgreeOn);
+    let late = [vec![Command::Tick; 99], vec![found.clone(); 2]].concat();
+    assert_eq!(after(&late), (Level::V2, Some(100)));
+    assert_eq!(after(&[agree(Level::V2)]), (Level::V2, None));
+    assert_eq!(after(&[agree(Level::V1), found]), (Level::V1, None));
+}
+
+#[test]
+fn a_log_of_1_1_begins_a_new_cluster_by_its_first_agreement() {
+    let mut state = State::new();
+    apply(&mut state, &Command::AgreeOn(Level::V1));
+    assert_eq!(state.monitor().rules, Rules::initial());
+    let mut older = State::from_reader(&mut stored().as_slice()).unwrap();
+    let rules = older.monitor().rules.clone();
+    apply(&mut older, &Command::AgreeOn(Level::V1));
+    assert!(older.monitor().rules == rules && rules != Rules::initial());
 }
 
 #[test]
@@ -161,19 +189,12 @@ fn a_node_does_not_go_on_behind_what_it_does_not_know() {
 }
 
 #[test]
-fn packs_and_table_limits_wait_for_their_level_and_packs_survive_a_snapshot() {
+fn packs_are_stored_from_their_level_on() {
     let step = |revision, owner: &str| {
         let by = saved::By { name: owner.to_owned(), keeps_all: false };
         let files = Some([("a.toml".to_owned(), String::new())].into());
         Command::StepPack(Box::new(saved::PackStep { name: "own".to_owned(), files, revision, by }))
     };
-    let limit = schema::site::Change::Limit { table: "t".to_owned(), role: None, region: None };
-    for command in
-        [step(0, "li"), Command::ChangeSite { change: Box::new(limit), actor: String::new() }]
-    {
-        let bytes = Command::Once { id: 1, command: Box::new(command) }.encode();
-        assert!(!Level::BENEFITS.allows(&bytes) && Level::METRICS.allows(&bytes));
-    }
     let mut state = State::new();
     apply(&mut state, &Command::AgreeOn(Level::BENEFITS));
     assert!(!state.to_bytes().unwrap().windows(6).any(|each| each == b"\x05packs"));
@@ -188,10 +209,9 @@ fn packs_and_table_limits_wait_for_their_level_and_packs_survive_a_snapshot() {
 }
 
 #[test]
-fn retention_is_written_and_stored_from_its_level_on() {
+fn retention_is_stored_from_its_level_on() {
     let kind = schema::retention::DataKind::Scores;
     let command = state::RetentionStep::Set { kind, days: Some(90) }.scheduled();
-    assert!(!Level::DESK.allows(&command.encode()) && Level::RETENTION.allows(&command.encode()));
     for (level, days) in [(Level::DESK, None), (Level::RETENTION, Some(&90))] {
         let mut state = State::new();
         apply(&mut state, &Command::AgreeOn(level));
@@ -202,11 +222,10 @@ fn retention_is_written_and_stored_from_its_level_on() {
 }
 
 #[test]
-fn a_districts_part_in_its_city_is_written_and_stored_from_its_level_on() {
+fn a_districts_part_in_its_city_is_stored_from_its_level_on() {
     let (peer, problem) = ("990102000000".to_owned(), Some("away".to_owned()));
     let step = Box::new(state::city::CityStep::RecordProblem { peer, problem });
     let command = Command::StepCity { step, by: Box::default() };
-    assert!(!Level::RETENTION.allows(&command.encode()) && Level::CITY.allows(&command.encode()));
     for (level, problems) in [(Level::RETENTION, 0), (Level::CITY, 1)] {
         let mut state = State::new();
         apply(&mut state, &Command::AgreeOn(level));

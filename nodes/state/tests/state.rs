@@ -48,7 +48,7 @@ fn row(table: &str, cells: &[(&str, Cell)]) -> Command {
 
 /// One resident in one dwelling with one device, at indexes 1 to 6.
 fn street() -> State {
-    let mut state = State::new();
+    let mut state = State::founded();
     let text = |value: &str| Cell::text(value);
     let rows = [
         row("grid", &[("grid_id", text("g1")), ("community", text("990101001001"))]),
@@ -116,7 +116,10 @@ fn readings_too_far_apart_or_too_low_raise_nothing() {
 fn history_pages_nobody() {
     let mut state = street();
     let old_us = NOW_US - 8 * 86_400 * SECOND_US;
-    let readings = (0..5).map(|n| event(&format!("old{n}"), "gas", 20.0, old_us + n));
+    let readings = (0..5).map(|n| Event {
+        attributes: [(schema::event::REPLAY.to_owned(), "1".to_owned())].into(),
+        ..event(&format!("old{n}"), "gas", 20.0, old_us + n)
+    });
     let reply = apply(&mut state, 10, NOW_US, &ingest(readings));
     assert_eq!(reply, Reply::Ingested { accepted: 5, duplicates: 0 });
     assert_eq!(state.cases().alerts.iter().count(), 0);

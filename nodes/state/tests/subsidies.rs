@@ -55,7 +55,7 @@ impl Office {
     /// The same where the nodes agree on no more than this.
     fn at(level: Level) -> Self {
         let mut office = Self { state: State::new(), changes: Vec::new() };
-        office.says(JUNE_US, &Command::AgreeOn(level));
+        office.says(JUNE_US, &Command::Found(level));
         office.row("region", &[("code12", "990101001001")]);
         office.row(
             "resident",
@@ -480,7 +480,7 @@ fn a_move_or_a_funeral_ends_reduced_meals_once_all_nodes_agree() {
     for (table, row, cause) in
         [("resident", moved, "out_of_area"), ("death_case", buried, "deceased")]
     {
-        for (level, cause) in [(Level::INTEGRITY, None), (Level::IMPORTS, Some(cause))] {
+        for (level, cause) in [(Level::INTEGRITY, None), (Level::NEWEST, Some(cause))] {
             let mut office = Office::at(level);
             office.row(table, &row);
             let [id, canteen, resident] = ["m", "c1", "r1"].map(str::to_owned);

@@ -46,7 +46,10 @@ fn upsert(table: &str, given: &[(&str, &str)]) -> Command {
 
 /// One resident with a motion sensor.
 fn home() -> State {
-    let mut state = State::new();
+    home_in(State::founded())
+}
+
+fn home_in(mut state: State) -> State {
     for (index, command) in (1..).zip([
         upsert("dwelling", &[("dwelling_id", "w")]),
         upsert("household", &[("household_id", "h"), ("dwelling_id", "w")]),
@@ -116,11 +119,11 @@ fn a_view_is_in_force_from_its_entry_on_and_in_a_snapshot() {
 
 #[test]
 fn a_backfill_starts_at_its_level_and_survives_a_snapshot() {
-    let mut state = home();
+    let mut state = home_in(State::new());
     motion(&mut state, 10, 3.0);
     apply(&mut state, 11, NOW_US, &push(NIGHT));
     assert!(state.features().backfill().is_none());
-    apply(&mut state, 12, NOW_US, &Command::AgreeOn(Level::STREAM_SCORING));
+    apply(&mut state, 12, NOW_US, &Command::AgreeOn(Level::NEWEST));
     motion(&mut state, 13, 5.0);
     let mut state = restored(&state);
     let mut history = History::for_backfill(state.features()).unwrap();
@@ -128,7 +131,6 @@ fn a_backfill_starts_at_its_level_and_survives_a_snapshot() {
     history.add((EntityKind::Resident, "r"), "motion", recorded.into(), 0);
     let (chunk, _) = history.chunks().next().unwrap();
     let step = |step| Command::Backfill { through: 12, step };
-    assert!(!Level::DIGESTS.allows(&step(Step::Finish).encode()));
     refused(apply(&mut state, 14, NOW_US, &step(Step::Fill { chunk: vec![7, 1], percent: 0 })));
     apply(&mut state, 15, NOW_US, &step(Step::Fill { chunk, percent: 90 }));
     motion(&mut state, 16, 7.0);
@@ -140,7 +142,6 @@ fn a_backfill_starts_at_its_level_and_survives_a_snapshot() {
 #[test]
 fn without_events_there_is_nothing_to_backfill() {
     let mut state = home();
-    apply(&mut state, 10, NOW_US, &Command::AgreeOn(Level::STREAM_SCORING));
     apply(&mut state, 11, NOW_US, &push(NIGHT));
     assert!(state.features().backfill().is_none());
     assert!(state.features().has_history(state.scoring().views.current("night").unwrap()));
@@ -248,8 +249,7 @@ fn an_upgrade_keeps_the_model_that_fed_the_fall_risk_and_no_later_one_takes_over
 
 #[test]
 fn a_footprint_is_stored_with_its_version() {
-    let mut state = State::new();
-    apply(&mut state, 1, NOW_US, &Command::AgreeOn(Level::DEVICES));
+    let mut state = State::founded();
     apply(&mut state, 2, NOW_US, &push(NIGHT));
     let footprint =
         registry::Footprint { load_bytes: 7, batch_ms: 3, ..registry::Footprint::default() };

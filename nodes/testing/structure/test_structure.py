@@ -110,6 +110,13 @@ def test_one_crate_reuses_the_dependencies_of_the_workspace():
         refuse(f"{name} needs {it}: run `cargo hakari generate`" for it in built("-p", name) - shared)
 
 
+def test_no_test_leaves_a_state_without_a_level():
+    replays_logs = {"nodes/replica/src/machine.rs", "nodes/replica/src/backup/survivor.rs",
+                    "nodes/state/src/replayed.rs"}
+    paths = set(output("git", "grep", "-lwF", "State::new", "--", "*.rs").split()) - replays_logs
+    refuse(f"{path}: use State::founded()" for path in paths if not re.search(r"Found\(|AgreeOn\(", read(path)))
+
+
 def test_the_demo_compiles_what_the_tests_use():
     def built(edges):
         tree = output("cargo", "tree", "--workspace", "--no-default-features", edges, "--prefix=none", "-f{p}|{f}")

@@ -188,7 +188,7 @@ mod tests {
             upsert("device", &[&device("d1", "ok"), &device("d2", "removed")]),
             upsert("relation", &[&relation("dead"), &relation("lives"), &relation("elsewhere")]),
         ];
-        let mut state = State::new();
+        let mut state = State::founded();
         let at = At { index: 1, term: 1, time_us: NOW_US };
         state.apply(at, &commands.map(|command| command.encode())).unwrap();
         let portrait = crate::of(&state, "r", &no_reasons).unwrap();

@@ -1,6 +1,6 @@
 //! The font objects of a PDF.
 
-use super::font::{Font, FontError, table};
+use super::font::{Font, FontError, compact_outlines};
 use pdf_writer::types::{CidFontType, FontFlags, SystemInfo, UnicodeCmap};
 use pdf_writer::writers::FontDescriptor;
 use pdf_writer::{Finish as _, Name, Pdf, Rect, Ref, Str};
@@ -46,7 +46,7 @@ impl<'a> Subset<'a> {
         font.base_font(name).system_info(IDENTITY).font_descriptor(about);
         let advances = self.glyphs.remapped_gids().map(|glyph| self.font.advance(glyph));
         font.widths().consecutive(0, advances.map(|advance| advance.unwrap_or(1000.0)));
-        if let Some(compact) = table(&data, 0, "CFF ") {
+        if let Some(compact) = compact_outlines(&data) {
             font.subtype(CidFontType::Type0);
             font.finish();
             descriptor(pdf, about, name).font_file3(file);

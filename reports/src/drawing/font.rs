@@ -1,13 +1,15 @@
 //! Finds fonts, and reads the three things that a PDF needs of one: its name, glyph ids and advances.
-//!
-//! Offsets are those of the OpenType specification's tables `name`, `cmap`, `head`, `hhea` and `hmtx`.
 
+use skrifa::instance::{LocationRef, Size};
+use skrifa::raw::TableProvider as _;
+use skrifa::string::StringId;
+use skrifa::{FontRef, GlyphId, MetadataProvider as _, Tag};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 const VARIABLE: &str = "HEARTH_FONTS";
 const FILE_BYTES_MAX: u64 = 128 << 20;
-const FACES_MAX: usize = 64;
+const FACES_MAX: u32 = 64;
 const FOLDERS: [&str; 3] = ["/usr/share/fonts", "/usr/local/share/fonts", "/System/Library/Fonts"];
 /// Files of Chinese fonts, the preferred one first.
 const FILES: [&str; 10] = [
@@ -73,12 +75,7 @@ fn files_in(folder: &Path, depth: u8) -> Vec<PathBuf> {
 pub(super) struct Font {
     path: PathBuf,
     data: Vec<u8>,
-    face: usize,
-}
-
-/// A big-endian unsigned number of `length` bytes.
-fn number(data: &[u8], at: usize, length: usize) -> Option<usize> {
-    Some(data.get(at..)?.get(..length)?.iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte)))
+    face: u32,
 }
 
 impl Font {
@@ -89,13 +86,12 @@ impl Font {
             return Err(font.error(&format!("it is no file of at most {FILE_BYTES_MAX} bytes")));
         }
         font.data = std::fs::read(path).map_err(|error| font.error(&error))?;
-        let faces = number(&font.data, 8, 4).filter(|_| font.data.starts_with(b"ttcf"));
-        let simplified = (0..faces.unwrap_or(0).min(FACES_MAX)).find(|face| {
+        let simplified = (0..FACES_MAX).find(|face| {
             font.face = *face;
             font.name().is_some_and(|name| name.to_lowercase().contains("sc-"))
         });
         font.face = simplified.unwrap_or(0);
-        if font.character_map().is_none() {
+        if !font.tables().map(|it| it.charmap()).is_some_and(|it| it.has_map() && !it.is_symbol()) {
             return Err(font.error(&"it is no TrueType or OpenType font for Unicode"));
         }
         font.subset(&subsetter::GlyphRemapper::new())?;
@@ -107,67 +103,37 @@ impl Font {
     }
 
     pub(super) fn subset(&self, glyphs: &subsetter::GlyphRemapper) -> Result<Vec<u8>, FontError> {
-        subsetter::subset(&self.data, self.face as u32, glyphs).map_err(|error| self.error(&error))
+        subsetter::subset(&self.data, self.face, glyphs).map_err(|error| self.error(&error))
     }
 
-    fn table(&self, tag: &str) -> Option<&[u8]> {
-        table(&self.data, self.face, tag)
+    fn tables(&self) -> Option<FontRef<'_>> {
+        FontRef::from_index(&self.data, self.face).ok()
     }
 
     /// The PostScript name.
     pub(super) fn name(&self) -> Option<String> {
-        let names = self.table("name")?;
-        let mut records = names.get(6..)?.chunks(12).take(number(names, 2, 2)?);
-        let record = records.find(|record| number(record, 6, 2) == Some(6))?;
-        let text = names.get(number(names, 4, 2)? + number(record, 10, 2)?..)?;
-        let bytes = text.get(..number(record, 8, 2)?)?.iter().copied();
-        Some(bytes.filter(u8::is_ascii_graphic).map(char::from).collect())
-    }
-
-    /// The Unicode subtable with its format: 12 covers all planes, 4 the basic one.
-    fn character_map(&self) -> Option<(usize, &[u8])> {
-        let cmap = self.table("cmap")?;
-        let records = cmap.get(4..)?.chunks(8).take(number(cmap, 2, 2)?);
-        let unicode = records.filter(|record| matches!(record, [0, 0, ..] | [0, 3, 0, 1 | 10, ..]));
-        let subtables = unicode.filter_map(|record| cmap.get(number(record, 4, 4)?..));
-        let formats = subtables.filter_map(|subtable| Some((number(subtable, 0, 2)?, subtable)));
-        formats.filter(|(format, _)| matches!(format, 4 | 12)).max_by_key(|(format, _)| *format)
+        let name =
+            self.tables()?.localized_strings(StringId::POSTSCRIPT_NAME).english_or_first()?;
+        Some(name.chars().filter(char::is_ascii_graphic).collect())
     }
 
     pub(super) fn glyph(&self, letter: char) -> Option<u16> {
-        let (code, (format, map)) = (letter as usize, self.character_map()?);
-        let glyph = if format == 12 {
-            let groups = map.get(16..)?.as_chunks::<12>().0.get(..number(map, 12, 4)?)?;
-            let group = groups.get(groups.partition_point(|it| number(it, 4, 4) < Some(code)))?;
-            number(group, 8, 4)? + code.checked_sub(number(group, 0, 4)?)?
-        } else {
-            let length = number(map, 6, 2)?;
-            let ends = map.get(14..14 + length)?.as_chunks::<2>().0;
-            let segment = ends.iter().position(|end| number(end, 0, 2) >= Some(code))?;
-            let [start, delta, range] = [1, 2, 3].map(|array| 16 + array * length + 2 * segment);
-            let within = code.checked_sub(number(map, start, 2)?)?;
-            let base = match number(map, range, 2)? {
-                0 => code,
-                offset => number(map, range + offset + 2 * within, 2).filter(|it| *it != 0)?,
-            };
-            base + number(map, delta, 2)?
-        };
-        Some(glyph as u16).filter(|glyph| *glyph != 0)
+        let glyph = self.tables()?.charmap().map(letter)?;
+        u16::try_from(glyph.to_u32()).ok().filter(|glyph| *glyph != 0)
     }
 
-    /// In thousandths of the size.
+    /// In whole thousandths of the size.
     pub(super) fn advance(&self, glyph: u16) -> Option<f32> {
-        let last = number(self.table("hhea")?, 34, 2)?.checked_sub(1)?;
-        let units = number(self.table("hmtx")?, 4 * usize::from(glyph).min(last), 2)?;
-        Some((units * 1000).checked_div(number(self.table("head")?, 18, 2)?)? as f32)
+        let tables = self.tables()?;
+        let metrics = tables.glyph_metrics(Size::unscaled(), LocationRef::default());
+        let units = metrics.advance_width(GlyphId::from(glyph))? as u32;
+        Some((units * 1000).checked_div(tables.head().ok()?.units_per_em().into())? as f32)
     }
 }
 
-pub(super) fn table<'a>(file: &'a [u8], face: usize, tag: &str) -> Option<&'a [u8]> {
-    let start = if file.starts_with(b"ttcf") { number(file, 12 + 4 * face, 4)? } else { 0 };
-    let mut records = file.get(start + 12..)?.chunks(16).take(number(file, start + 4, 2)?);
-    let record = records.find(|record| record.starts_with(tag.as_bytes()))?;
-    file.get(number(record, 8, 4)?..)?.get(..number(record, 12, 4)?)
+/// The outlines of a font in the Compact Font Format. A TrueType font has none.
+pub(super) fn compact_outlines(file: &[u8]) -> Option<&[u8]> {
+    Some(FontRef::new(file).ok()?.table_data(Tag::new(b"CFF "))?.as_bytes())
 }
 
 #[cfg(test)]

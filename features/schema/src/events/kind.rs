@@ -123,11 +123,6 @@ impl Kind {
             Some(at) => (usize::from(at) < Self::DECLARED_MAX).then_some(Self::Declared(at)),
         }
     }
-
-    /// Whether programs from before samples and declared kinds know a kind of this name.
-    pub fn is_original(name: &str) -> bool {
-        Self::named(name).is_some_and(|kind| kind < Self::Acceleration)
-    }
 }
 
 impl fmt::Display for Kind {

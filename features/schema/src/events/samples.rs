@@ -42,10 +42,6 @@ pub enum SamplesError {
     TooMany(usize),
     #[error("values[{at}] has the magnitude {got:.1} m/s2: send at most {max}, and check the unit")]
     Range { at: usize, got: f64, max: f64 },
-    #[error(
-        "events with samples are accepted once the upgrade is finished: `hearth cluster finish-upgrade`"
-    )]
-    Upgrading,
 }
 
 /// Why a packet cannot be the movement of a worn device.

@@ -13,7 +13,7 @@ use features::{FeatureView, RowBatch, Store};
 use models::Priority;
 use schema::table::{Table, decode_row};
 use schema::{EntityKind, Kind, civil};
-use scores::{Affected, ScoreFormat, ScoringState};
+use scores::{Affected, ScoringState};
 use serving_host::{ChangedInputs, Interest};
 use std::collections::VecDeque;
 use std::iter::from_fn;
@@ -80,12 +80,7 @@ pub(super) struct Slice {
 }
 
 impl Job {
-    pub(super) fn new(
-        routed: Routed,
-        kind: EntityKind,
-        format: ScoreFormat,
-        progress: Arc<Progress>,
-    ) -> Self {
+    pub(super) fn new(routed: Routed, kind: EntityKind, progress: Arc<Progress>) -> Self {
         Self {
             routed,
             kind,
@@ -95,7 +90,7 @@ impl Job {
             schedule: Schedule::default(),
             changed_rows: VecDeque::new(),
             sweeps: Sweeps::new(),
-            outbox: Outbox::new(kind, format),
+            outbox: Outbox::new(kind),
             batch: RowBatch::default(),
             slices: 0,
             event_slices: 0,

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use features::Store;
 use metrics::Origin;
 use schema::{EntityKind, Severity};
-use scores::{Basis, EntityScore, ScoreAlert, ScoreBatch, ScoreFormat, ScoringState};
+use scores::{Basis, EntityScore, ScoreAlert, ScoreBatch, ScoringState};
 use serving_host::{Host, InputFeed, Urgency, Write};
 use std::collections::hash_map::{Entry, HashMap};
 use std::sync::{Arc, mpsc};
@@ -25,7 +25,6 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 pub(super) struct Outbox {
     kind: EntityKind,
-    format: ScoreFormat,
     /// One batch for each version that has scores to send.
     open: Vec<Unsent>,
     closed: Vec<Unsent>,
@@ -47,11 +46,10 @@ type Unsent = (ScoreBatch, Vec<Option<Origin>>);
 type Receipt = Vec<(String, u64)>;
 
 impl Outbox {
-    pub(super) fn new(kind: EntityKind, format: ScoreFormat) -> Self {
+    pub(super) fn new(kind: EntityKind) -> Self {
         let (open, uncommitted, receipts) = (Vec::new(), HashMap::new(), mpsc::channel());
         Self {
             kind,
-            format,
             open,
             closed: Vec::new(),
             send_by: None,
@@ -71,8 +69,7 @@ impl Outbox {
         self.uncommitted.len() >= BACKGROUND_IN_FLIGHT
     }
 
-    /// The entity's newest score, committed or not, if this version made it; and the basis of its newest score,
-    /// if the cluster stores bases.
+    /// The entity's newest score, committed or not, if this version made it; and the basis of its newest score.
     pub(super) fn newest(
         &self,
         state: &dyn ScoringState,
@@ -83,14 +80,12 @@ impl Outbox {
             if let Some((by, score, _, basis)) = self.uncommitted.get(entity) {
                 (Arc::ptr_eq(by, model), f64::from(*score), *basis)
             } else if let Some(stored) = state.scoring().scores.latest(entity, model.name()) {
-                // Below level 8 the state does not tell two versions of one file apart.
-                let is_same =
-                    stored.version() == model.version() || self.format < ScoreFormat::Entities;
+                let is_same = stored.version() == model.version();
                 (is_same && stored.is_by(model.sha256_hex()), stored.score(), stored.basis())
             } else {
                 return (None, None);
             };
-        (is_own.then_some(score), (self.format >= ScoreFormat::WithBases).then_some(basis))
+        (is_own.then_some(score), Some(basis))
     }
 
     /// Adds a score with its band and reasons. It is sent after `within` at the latest.
@@ -175,7 +170,7 @@ impl Outbox {
             let found = batch.scores.iter().zip(&origins).filter(|(it, _)| it.finding.is_some());
             let findings: Vec<_> =
                 found.filter_map(|(it, origin)| Some((it.entity.clone(), (*origin)?))).collect();
-            let command = host.prepare(Write::Scores(Box::new(batch), self.format));
+            let command = host.prepare(Write::Scores(Box::new(batch)));
             self.in_flight += 1;
             tokio::spawn(async move {
                 if let Some(index) = commit(&*host, command, urgency).await {

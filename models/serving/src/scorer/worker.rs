@@ -3,8 +3,7 @@
 use super::job::Job;
 use super::progress::Progress;
 use crate::Serving;
-use schema::EntityKind;
-use scores::{ScoreFormat, ScoringState};
+use scores::ScoringState;
 use serving_host::InputFeed;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -103,12 +102,11 @@ impl Worker {
             return;
         }
         let old = self.job.take().filter(|_| before.is_some_and(|it| it.level == now.level));
-        let format = state.score_format();
         if let Ok(routed) = models.route(state, &self.model, "")
+            && routed.answering().any(|it| it.lacking_request(&[]).is_none())
             && let Some(kind) = routed.stable().view().map(|view| view.entity())
-            && (kind == EntityKind::Resident || format >= ScoreFormat::Entities)
         {
-            let new = || Job::new(routed.clone(), kind, format, Arc::clone(&self.progress));
+            let new = || Job::new(routed.clone(), kind, Arc::clone(&self.progress));
             let job = old.filter(|job| job.kind == kind).unwrap_or_else(new);
             self.job.insert(job).route(state, routed);
         } else {

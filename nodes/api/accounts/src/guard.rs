@@ -10,7 +10,7 @@ use access::{
 };
 use authorization::api::{carry_out, now};
 use authorization::caller::anybody;
-use authorization::status::{denied, from_raft, from_refusal};
+use authorization::status::{denied, from_refusal};
 use base64::Engine as _;
 use base64::alphabet::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
@@ -19,7 +19,7 @@ use http::header::{AUTHORIZATION, COOKIE};
 use http::{HeaderMap, HeaderValue};
 use parking_lot::Mutex;
 use raft::ReadLevel;
-use state::{Command, Level, Reply};
+use state::{Command, Reply};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -333,19 +333,9 @@ async fn sign_in_until(
     Ok((token, i64::MAX))
 }
 
-/// Refuses a malformed step, and one that a node of an older program could not read.
-pub(super) async fn check_step(api: &AccountsApi, step: &AccessStep) -> Result<(), Status> {
-    step.check().map_err(from_refusal)?;
-    if step.needs_upgrade() {
-        let agreed = api.replica.until_level(|level| level >= Level::PRIVACY).await;
-        agreed.map_err(|error| from_raft(&error))?;
-    }
-    Ok(())
-}
-
 /// Proposes a step, and waits until this node has carried it out: its answers hold from then on.
 pub(crate) async fn step(api: &AccountsApi, step: AccessStep) -> Result<Stepped, Status> {
-    check_step(api, &step).await?;
+    step.check().map_err(from_refusal)?;
     if matches!(step, AccessStep::SignIn(..) | AccessStep::SignInWithCode(..)) {
         // A sign-in may end the least recently used session.
         super::uses::flush(api).await;

@@ -1,6 +1,6 @@
 //! Accounts over gRPC.
 
-use crate::guard::{End, check_step, sign_in_with_code, step};
+use crate::guard::{End, sign_in_with_code, step};
 use crate::passwords::{Enrolment, random};
 use crate::{AccountsApi, log, machines, message};
 use access::{
@@ -96,7 +96,7 @@ impl AccessService {
             )));
         }
         let set_feeds = AccessStep::SetFeeds(by.clone(), wanted.name.clone(), feeds);
-        check_step(&self.0, &set_feeds).await?;
+        set_feeds.check().map_err(from_refusal)?;
         self.step(set).await?;
         self.step(set_feeds).await
     }

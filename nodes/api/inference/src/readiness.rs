@@ -33,7 +33,7 @@ impl Inference {
         if behind > LAG_MAX {
             return Err(format!("{behind} committed entries are not applied yet"));
         }
-        Ok(())
+        self.replica.awaited_agreement().map_or(Ok(()), Err)
     }
 
     fn has_loaded_models(&self) -> Result<(), String> {

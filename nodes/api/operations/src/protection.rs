@@ -101,8 +101,6 @@ pub(crate) async fn acknowledge(
     let open = missing.into_iter().filter(|(it, by)| by.is_none() && dangers.contains(&it.danger));
     let covers: Vec<Cover> = open.map(|it| it.0).collect();
     if !covers.is_empty() {
-        let known = api.replica.until_level(|level| level >= state::Level::DEVICES).await;
-        known.map_err(|error| authorization::status::from_raft(&error))?;
         for danger in covers.iter().map(|it| &it.danger).collect::<BTreeSet<_>>() {
             api.audit.record_people(("acknowledge_uncovered", danger), Vec::new()).await?;
         }

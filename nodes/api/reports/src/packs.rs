@@ -9,11 +9,11 @@ use crate::rendering::{Given, sight_of};
 use authorization::Api;
 use authorization::api::carry_out;
 use authorization::caller::current;
-use authorization::status::{from_raft, from_refusal};
+use authorization::status::from_refusal;
 use ingest_api::feeds::site;
 use proto::hearth::{InstallPackRequest, PackEntry, PackList};
 use saved::PackStep;
-use state::{Command, Level};
+use state::Command;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tonic::Status;
@@ -46,10 +46,6 @@ pub(super) async fn install(api: &Api, request: InstallPackRequest) -> Result<Pa
     let (library, stand_ins) = (Arc::new(library), pack_tables::stand_ins(&declared, &site));
     ON_TRIAL.scope(Arc::clone(&library), check_sql(api, (&library, &name), &stand_ins)).await?;
     if !check_only {
-        api.replica
-            .until_level(|level| level >= Level::METRICS)
-            .await
-            .map_err(|error| from_raft(&error))?;
         let has_changes = !changes.is_empty();
         let interrupted = |why: Status| {
             let advice = "some of its tables may be declared: install it again to finish";

@@ -15,7 +15,7 @@ use handlers::paging::Page;
 use policies::{Date, Month};
 use proto::hearth::{ListClaimsRequest, ListClaimsResponse, StepClaimRequest, SubsidyClaim};
 use schema::Refusal;
-use state::{Command, Level, Reply, State};
+use state::{Command, Reply, State};
 use std::time::Duration;
 use tonic::Status;
 
@@ -31,18 +31,8 @@ pub(super) async fn step(
     let call = format!("/hearth.v1.Subsidies/StepClaim {}", request.action);
     current().may_call(&call).map_err(denied)?;
     let id = request.claim_id.clone();
-    let is_upgraded = api.replica.machine().read().level() >= Level::BENEFITS;
-    match case_step(api, request).await? {
-        Some(CaseStep::Claim(step) | CaseStep::Unsigned(step))
-            if !is_upgraded
-                && !matches!(step, ClaimStep::Recalculate(_) | ClaimStep::Applicant(..)) =>
-        {
-            commit(api, &Command::StepClaim(Box::new(step))).await?;
-        }
-        Some(step) => {
-            step_all(api, vec![step]).await?.pop().ok_or_else(unexpected)?.map_err(from_refusal)?;
-        }
-        None => {}
+    if let Some(step) = case_step(api, request).await? {
+        step_all(api, vec![step]).await?.pop().ok_or_else(unexpected)?.map_err(from_refusal)?;
     }
     let state = api.replica.machine().read();
     Ok(message(&state, dossiers::find(&state, &id)?))

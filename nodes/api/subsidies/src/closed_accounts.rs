@@ -7,7 +7,7 @@ use payouts::{BankLine, Word};
 use proto::hearth::PayoutLine;
 use registers::identities::VaultStep;
 use replica::identities::{Vault, unlock};
-use state::{Command, Level, State};
+use state::{Command, State};
 use std::collections::BTreeSet;
 use tonic::Status;
 
@@ -35,7 +35,7 @@ pub(super) async fn record(
         .iter()
         .filter(|it| it.word == Word::Returned && recognition::means_closed_account(&it.code));
     let closed: BTreeSet<u32> = closed.map(|it| it.line).collect();
-    if closed.is_empty() || api.replica.machine().read().level() < Level::ATTRIBUTION {
+    if closed.is_empty() {
         return Ok(());
     }
     let vault = unlock(&api.replica, &api.replica.machine().read()).map_err(from_vault)?;

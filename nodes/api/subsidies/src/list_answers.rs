@@ -3,7 +3,7 @@
 use crate::SubsidiesApi;
 use authorization::caller::current;
 use recognition::Glossary;
-use state::{Command, Level};
+use state::Command;
 use tonic::Status;
 
 pub(super) struct ListAnswers {
@@ -23,11 +23,7 @@ impl ListAnswers {
 
     /// Stored answers apply to the whole district, so those of a region's staff hold only for their request.
     pub(super) async fn save(&mut self, api: &SubsidiesApi) -> Result<(), Status> {
-        let level = api.replica.machine().read().level();
-        if std::mem::take(&mut self.is_changed)
-            && level >= Level::ATTRIBUTION
-            && current().area.prefixes().is_none()
-        {
+        if std::mem::take(&mut self.is_changed) && current().area.prefixes().is_none() {
             api.commit(&Command::SetListAnswers {
                 list: self.list.clone(),
                 toml: self.glossary.to_toml(),

@@ -6,7 +6,7 @@ use claims::Calendar;
 use policies::Date;
 use proto::hearth::change_setting_request::Value;
 use proto::hearth::{ChangeSettingRequest, DistrictSetting, DistrictSettings};
-use state::{Command, Level, SetBy, SettingChange, State};
+use state::{Command, SetBy, SettingChange, State};
 use tonic::Status;
 
 const NO_DISTRICT: &str = "the district is not set, so 户籍区 is unknown for everybody: run `hearth settings district CODE`";
@@ -23,8 +23,6 @@ pub(super) async fn change(
         ),
         Some(Value::TimeZone(name)) => {
             let zone = formats::zone::expand(&name).map_err(Status::invalid_argument)?;
-            let agreed = api.replica.until_level(|level| level >= Level::IMPORTS).await;
-            agreed.map_err(|error| Status::failed_precondition(error.to_string()))?;
             SettingChange::Zone(zone)
         }
         None => return Err(Status::invalid_argument("give a district, holidays or a time zone")),

@@ -85,7 +85,6 @@ pub(crate) enum AccountCommand {
 #[derive(Debug, Subcommand)]
 pub(crate) enum TotpCommand {
     /// Prints a new secret for your authenticator app; it counts once you confirm it.
-    #[command(alias = "enroll")]
     Enrol,
     /// Confirms your authenticator with the code that it shows.
     Confirm { code: String },

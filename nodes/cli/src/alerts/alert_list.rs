@@ -63,7 +63,6 @@ pub(crate) async fn run(client: &Client, args: ListArgs, remote: &Remote) -> any
 /// Keeps so many: what is open, by the rank that the node gives and the oldest first, then what was closed last.
 /// Gives how many are left out.
 fn keep_first(alerts: &mut Vec<Alert>, limit: usize) -> usize {
-    // A node of an earlier release gives no rank.
     alerts.sort_by_cached_key(|alert| match Severity::parse(&alert.severity) {
         _ if alert.work == Work::Closed.as_str() => {
             (u32::MAX, None, -alert.closed_us, String::new())

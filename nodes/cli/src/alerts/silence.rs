@@ -20,7 +20,7 @@ pub(crate) struct SilenceArgs {
     #[arg(long)]
     minutes: u32,
     /// The reason
-    #[arg(long = "reason", alias = "why", value_name = "REASON")]
+    #[arg(long = "reason", value_name = "REASON")]
     why: String,
     /// Only these kinds of alerts. A danger, such as smoke, is silenced only if it is named here.
     #[arg(long, value_delimiter = ',')]
@@ -40,7 +40,7 @@ pub(crate) struct SilenceArgs {
 pub(crate) struct UnsilenceArgs {
     silence_id: String,
     /// The reason
-    #[arg(long = "reason", alias = "why", value_name = "REASON", default_value = "")]
+    #[arg(long = "reason", value_name = "REASON", default_value = "")]
     why: String,
     /// Who ends it
     #[arg(long, actor_or_user = "operator")]

@@ -52,7 +52,7 @@ pub(crate) enum AuditCommand {
         #[arg(long, actor_or_user = "")]
         reviewer: String,
         /// The reason for the verdict
-        #[arg(long, alias = "why")]
+        #[arg(long)]
         reason: String,
     },
     /// Reads the audit log of a resident or an account: portraits, query results and emergency access.

@@ -56,7 +56,7 @@ pub(crate) enum HandoverCommand {
 pub(crate) struct Ending {
     pub(super) id: String,
     /// The reason. It is stored, so do not include a name
-    #[arg(long, alias = "why")]
+    #[arg(long)]
     pub(super) reason: String,
     #[command(flatten)]
     pub(super) by: Actor,

@@ -2,7 +2,7 @@
 
 use crate::terminal::output::Failure;
 use clap::Args;
-use client::{Client, ClientError, imports_client};
+use client::{Client, imports_client};
 use proto::hearth::{BeginLoadRequest, FinishLoadRequest, ImportOptions, ImportReceipt};
 use std::path::Path;
 
@@ -28,7 +28,7 @@ impl SnapshotArgs {
         }
     }
 
-    /// Returns the id of the import, or 0 from a cluster that keeps none yet.
+    /// Returns the id of the import.
     pub(super) async fn begin(
         self,
         client: &Client,
@@ -41,11 +41,7 @@ impl SnapshotArgs {
             let request = request.clone();
             async move { Ok(imports_client(channel).begin_load(request).await?.into_inner().id) }
         });
-        match begun.await {
-            // An older node does not know the call. Any other reason refuses the rows too.
-            Err(ClientError::Refused(_)) if !self.snapshot => Ok(0),
-            begun => Ok(begun?),
-        }
+        Ok(begun.await?)
     }
 
     pub(super) async fn finish(
@@ -54,9 +50,6 @@ impl SnapshotArgs {
         id: u64,
         [rows, rejected]: [u64; 2],
     ) -> anyhow::Result<ImportReceipt> {
-        if id == 0 {
-            return Ok(ImportReceipt::default());
-        }
         let request = FinishLoadRequest { id, rows, rejected, confirm: self.yes };
         let finished = client.deliver(|channel| async move {
             Ok(imports_client(channel).finish_load(request).await?.into_inner())

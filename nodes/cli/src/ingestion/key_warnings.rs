@@ -32,9 +32,7 @@ impl KeyWarnings {
                 });
             match Box::pin(answer).await {
                 Ok(answer) => reference.resolve(answer.keys),
-                Err(ClientError::Refused(status))
-                    if matches!(status.code(), Code::Unimplemented | Code::PermissionDenied) =>
-                {
+                Err(ClientError::Refused(status)) if status.code() == Code::PermissionDenied => {
                     self.is_unsupported = true;
                     reference.resolve(Vec::new());
                 }

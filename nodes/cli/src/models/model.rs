@@ -93,7 +93,7 @@ pub(crate) enum ModelCommand {
         #[command(flatten)]
         by: By,
     },
-    /// Goes back to the version that was active before, in one log entry
+    /// Ends the canary, or else goes back to the version that was active before
     Rollback {
         name: String,
         #[command(flatten)]
@@ -109,9 +109,6 @@ pub(crate) enum ModelCommand {
     /// Switches a model off at once, in one log entry
     Kill {
         name: String,
-        /// Switches it on again, as revive does
-        #[arg(long, hide = true)]
-        undo: bool,
         #[command(flatten)]
         by: By,
     },
@@ -129,7 +126,7 @@ pub(crate) struct By {
     #[arg(long, actor_or_user = "operator")]
     actor: String,
     /// The reason, which is recorded in the history.
-    #[arg(long, alias = "why", default_value = "")]
+    #[arg(long, default_value = "")]
     reason: String,
     #[command(flatten)]
     confirmation: Confirmation,
@@ -187,10 +184,8 @@ pub(crate) async fn run(command: ModelCommand, remote: &Remote) -> anyhow::Resul
         }
         ModelCommand::Rollback { name, by } => request("rollback", name, String::new(), by),
         ModelCommand::Retire { name, version, by } => request("retire", name, version, by),
-        ModelCommand::Kill { name, undo: false, by } => request("kill", name, String::new(), by),
-        ModelCommand::Kill { name, undo: true, by } | ModelCommand::Revive { name, by } => {
-            request("revive", name, String::new(), by)
-        }
+        ModelCommand::Kill { name, by } => request("kill", name, String::new(), by),
+        ModelCommand::Revive { name, by } => request("revive", name, String::new(), by),
     };
     print_models(&[change(&remote.client()?, &step).await?], remote);
     Ok(())

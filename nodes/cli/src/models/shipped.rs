@@ -7,7 +7,7 @@ use proto::hearth::{
     ChangeModelRequest, ListModelsRequest, ModelChange, ModelVersion, PushRequest,
 };
 use serving::SHIPPED_AUTHOR as AUTHOR;
-use serving::shipped::{CHALLENGER, FOR_CHECK_IN, Files, MODELS, packed};
+use serving::shipped::{CHALLENGER, FOR_CHECK_IN, Files, MODELS, SUPERSEDED, packed};
 use sha2::{Digest as _, Sha256};
 use std::time::Duration;
 
@@ -48,7 +48,13 @@ pub(crate) fn superseded_by(package: &Package) -> anyhow::Result<Option<String>>
     let digests = package.digests();
     Ok(packages()?.iter().find_map(|versions| {
         let (newest, older) = versions.split_last()?;
-        older.iter().any(|it| it.digests() == digests).then(|| newest.manifest().version.clone())
+        let Manifest { name, version, .. } = newest.manifest();
+        let is_former = SUPERSEDED.iter().any(|it| {
+            it.name == name
+                && it.version == package.manifest().version
+                && it.model_sha256 == digests.model
+        });
+        (is_former || older.iter().any(|it| it.digests() == digests)).then(|| version.clone())
     }))
 }
 

@@ -141,10 +141,8 @@ async fn ask(node: &Client, with_files: bool) -> Result<Answer, ClientError> {
             let keys = keys.await.ok().map(tonic::Response::into_inner);
             Ok(Answer { status, diagnosis: Some(diagnosis), clock_ahead_us, keys })
         }
-        // With sign-in, an older program denies a call that it does not know.
-        Err(ClientError::Refused(refusal))
-            if matches!(refusal.code(), Code::Unimplemented | Code::PermissionDenied) =>
-        {
+        // Whoever may not ask for a diagnosis still gets the status.
+        Err(ClientError::Refused(refusal)) if refusal.code() == Code::PermissionDenied => {
             let status = node.call_within(ANSWER_WITHIN, client::status_of).await?;
             Ok(Answer { status, diagnosis: None, clock_ahead_us: 0, keys: None })
         }

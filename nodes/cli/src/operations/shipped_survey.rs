@@ -99,11 +99,19 @@ fn renumbered(package: &Package) -> anyhow::Result<Package> {
 
 fn is_older_shipped(version: &ModelVersion, older: &[Package]) -> bool {
     let sha256 = schema::hex::encode(&version.model_sha256);
-    serving::push_check::FIRST.contains(&(
-        version.name.as_str(),
-        version.version.as_str(),
-        sha256.as_str(),
-    )) || older.iter().any(|it| is_under_any_number(version, it))
+    let manifest_sha256 = schema::hex::encode(&Sha256::digest(&version.manifest_text));
+    let is_superseded = serving::shipped::SUPERSEDED.iter().any(|it| {
+        let has_manifest = it.manifest_sha256 == manifest_sha256
+            || version.version.strip_suffix("-shipped") == Some(it.version);
+        it.name == version.name && it.model_sha256 == sha256 && has_manifest
+    });
+    is_superseded
+        || serving::push_check::FIRST.contains(&(
+            version.name.as_str(),
+            version.version.as_str(),
+            sha256.as_str(),
+        ))
+        || older.iter().any(|it| is_under_any_number(version, it))
 }
 
 fn is_under_any_number(version: &ModelVersion, package: &Package) -> bool {

@@ -29,7 +29,7 @@ enum AbsenceCommand {
         #[arg(long)]
         until: Option<String>,
         /// hospital, family, respite, travel or other
-        #[arg(long, alias = "why", default_value = "other")]
+        #[arg(long, default_value = "other")]
         reason: String,
         /// Who records it, on a cluster without sign-in
         #[arg(long, actor_or_user = "")]

@@ -16,7 +16,7 @@ pub(crate) struct ForgetArgs {
     #[arg(required = true)]
     keys: Vec<String>,
     /// The reason, such as the request's number. It is stored, so do not include a name
-    #[arg(long, alias = "why")]
+    #[arg(long)]
     reason: String,
     /// Who orders the erasure
     #[arg(long, actor_or_user = "")]

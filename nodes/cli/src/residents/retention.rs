@@ -43,7 +43,7 @@ pub(crate) enum RetentionCommand {
         #[arg(long)]
         person: Option<String>,
         /// The reason, such as the number of the order. It is stored, so do not include a name
-        #[arg(long, alias = "why")]
+        #[arg(long)]
         reason: String,
         #[command(flatten)]
         by: Actor,
@@ -53,7 +53,7 @@ pub(crate) enum RetentionCommand {
         /// The number of the hold
         id: u64,
         /// Why it ends
-        #[arg(long, alias = "why")]
+        #[arg(long)]
         reason: String,
         #[command(flatten)]
         by: Actor,

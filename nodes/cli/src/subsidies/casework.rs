@@ -77,7 +77,7 @@ pub(crate) struct Signed {
     #[arg(long, actor())]
     by: String,
     /// Why, in plain words
-    #[arg(long = "reason", alias = "why", value_name = "REASON")]
+    #[arg(long = "reason", value_name = "REASON")]
     why: String,
 }
 

@@ -93,7 +93,7 @@ pub(crate) struct StepArgs {
     #[arg(long, actor())]
     by: String,
     /// Why, in plain words
-    #[arg(long = "reason", alias = "why", value_name = "REASON", default_value = "")]
+    #[arg(long = "reason", value_name = "REASON", default_value = "")]
     why: String,
     /// The last month of a grant or hold, or the first of a stop or change, such as 2027-03
     #[arg(long, default_value = "")]

@@ -15,11 +15,7 @@ static SHOWN: OnceLock<Zone> = OnceLock::new();
 
 pub(crate) async fn fetch(client: &Client) -> anyhow::Result<Zone> {
     let name = client.call(|channel| async move {
-        match access_client(channel).get_myself(GetMyselfRequest {}).await {
-            // The first release has no such call.
-            Err(status) if status.code() == tonic::Code::Unimplemented => Ok(String::new()),
-            answer => Ok(answer?.into_inner().time_zone),
-        }
+        Ok(access_client(channel).get_myself(GetMyselfRequest {}).await?.into_inner().time_zone)
     });
     match name.await?.as_str() {
         "" => Ok(Zone::DEFAULT),

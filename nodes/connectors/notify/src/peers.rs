@@ -8,8 +8,8 @@ use proto::hearth::{GetNoticesHoldRequest, NoticesHold, ReleaseNoticesRequest};
 use std::sync::Arc;
 use std::time::Duration;
 use tls::Way;
+use tonic::Status;
 use tonic::transport::Channel;
-use tonic::{Code, Status};
 
 /// How soon a node that knows nobody looks again.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
@@ -56,13 +56,7 @@ pub(crate) async fn follow(notifier: Arc<Notifier>) {
         let asked = others.iter().map(|address| async move {
             let ask = |mut member: Member| async move {
                 let request = GetNoticesHoldRequest { count: false };
-                match member.get_notices_hold(request).await {
-                    // An older program knows of no hold.
-                    Err(status) if status.code() == Code::Unimplemented => {
-                        Ok(NoticesHold::default())
-                    }
-                    answer => Ok(answer?.into_inner()),
-                }
+                Ok(member.get_notices_hold(request).await?.into_inner())
             };
             call_member(way, address, ask).await.ok()
         });

@@ -113,7 +113,7 @@ mod tests {
 
     impl Home {
         fn that_called() -> Self {
-            let mut home = Self { state: State::new(), index: 0, now_us: NOW_US };
+            let mut home = Self { state: State::founded(), index: 0, now_us: NOW_US };
             let sos = AlertRule::counting(("sos", "sos"), 1.0, (1, 60), (Severity::Critical, 3));
             let rules = Rules { alerts: vec![sos], ..Rules::bare() };
             home.done(&Command::PushRules(Box::new(RulePush::new(&rules, "test", "one rule"))));

@@ -5,7 +5,7 @@ use crate::links::Link;
 use crate::pauses::{LOOK, Pauses};
 use cases::{Notice, Routing};
 use config::outbox::WEBHOOK;
-use state::{Command, Level};
+use state::Command;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -13,13 +13,9 @@ const NOTICES_PER_COMMAND: usize = 256;
 const UNREACHABLE: &str =
     "no channel reaches this person: see hearth person set, and outbox.channels";
 
-fn has_channels(notifier: &Notifier) -> bool {
-    notifier.channels.all().iter().any(|channel| channel.name != WEBHOOK)
-}
-
 /// Otherwise the webhook takes notices as they are.
 pub(crate) fn is_active(notifier: &Notifier) -> bool {
-    has_channels(notifier) && notifier.replica.machine().read().level() >= Level::IMPORTS
+    notifier.channels.all().iter().any(|channel| channel.name != WEBHOOK)
 }
 
 pub(crate) async fn run(notifier: Arc<Notifier>) {

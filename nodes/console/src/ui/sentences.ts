@@ -48,7 +48,7 @@ export function translator(
     const { status, body } = error;
     const known = rules.find(({ code }) => code && code === body.error_code);
     if (known?.isVerbatim) return error;
-    // An error with a general code may consist of notes, and a node of an older release sends no code.
+    // An error with a general code may consist of notes.
     const text = known ? known.fill(body.arguments) : say(error.message);
     return text === error.message ? error : new ApiError(status, text);
   }

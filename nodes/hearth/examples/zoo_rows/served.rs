@@ -30,7 +30,7 @@ pub(crate) fn people(plan: &Plan, view: &str) -> (FeatureView, Vec<Person>) {
     let parsed = FeatureView::parse(view).expect("the view is one");
     let district = District::generate(plan).expect("the plan is one");
     let mut log = Log { state: State::new(), index: 0 };
-    log.apply(plan.start_us, &Command::AgreeOn(Level::NEWEST));
+    log.apply(plan.start_us, &Command::Found(Level::NEWEST));
     log.apply(plan.start_us, &Command::PushView { text: view.into(), author: "zoo".into() });
     for table in TABLES {
         for rows in district.rows(table).unwrap_or_default().chunks(ROWS_A_COMMAND) {

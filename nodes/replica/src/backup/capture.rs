@@ -1,7 +1,7 @@
 //! The state of a running node at one log entry, which the other voters confirm.
 
 use crate::{Replica, StateCopy, voters};
-use state::{Command, DeskStep, Level, SentBackup};
+use state::{Command, DeskStep, SentBackup};
 use std::time::Duration;
 
 /// How long the copy waits for the entry that it belongs to.
@@ -45,9 +45,6 @@ pub async fn majority_digest(replica: &Replica, at_index: u64) -> Option<state::
 /// Adds a backup to the console's list. It is complete without that.
 #[macros::boxed]
 pub async fn list_backup(replica: &Replica, sent: SentBackup) {
-    if replica.machine().read().level() < Level::DESK {
-        return;
-    }
     let command = Command::StepDesk(Box::new(DeskStep::NoteBackup(sent)));
     if let Err(error) = replica.propose(&command).await {
         tracing::warn!(%error, "a backup was taken, but is not listed");

@@ -6,7 +6,7 @@ use raft::ReadLevel;
 use schema::Refusal;
 use schema::calendar::DAY_US;
 use schema::lake::{LakeFile, Month, SEAL_FILES_MAX, Seal, Slice};
-use state::{Command, Level, Reply};
+use state::{Command, Reply};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +23,6 @@ impl Lake {
         days: u16,
         tell: impl Fn(&LakeFile, (u64, u64)),
     ) -> Result<(), LakeError> {
-        self.replica.until_level(|level| level >= Level::LAKE).await?;
         reach_level(&self.replica, ReadLevel::Linearizable).await?;
         let through = self.caught_up().await?;
         let open =
@@ -78,7 +77,7 @@ impl Lake {
         let (through, slices) = self.in_turn(move |lake| lake.slices(month, after, last)).await?;
         let (mut files, mut done) = (Vec::new(), 0);
         let all = slices.iter().map(|slice| slice.rows).sum();
-        let [times, _] = self.file_formats();
+        let times = LakeTimes::Utc;
         let sealed = async {
             for slice in slices {
                 let file = self.in_turn(move |lake| lake.make(&slice, times)).await?;
@@ -142,19 +141,10 @@ impl Lake {
         self.work().join(schema::hex::encode(&file.sha256))
     }
 
-    /// The format of new files, which every node must be able to reproduce, and then the other one.
-    fn file_formats(&self) -> [LakeTimes; 2] {
-        if self.replica.machine().read().level() >= Level::INTEGRITY {
-            [LakeTimes::Utc, LakeTimes::Zoneless]
-        } else {
-            [LakeTimes::Zoneless, LakeTimes::Utc]
-        }
-    }
-
     /// Makes a sealed file from this node's rows; false if they give other bytes. Only its hash says which format
     /// the file has.
     pub(super) fn reproduce(&self, file: &LakeFile) -> Result<bool, LakeError> {
-        for times in self.file_formats() {
+        for times in [LakeTimes::Utc, LakeTimes::Zoneless] {
             let made = self.make(&file.slice, times)?;
             if made == *file {
                 return Ok(true);

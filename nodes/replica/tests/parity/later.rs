@@ -88,7 +88,7 @@ async fn what_was_taken_back_later_still_was_there() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse =
         Warehouse::open(&folder.path().join(WAREHOUSE_FILE), Settings::default()).unwrap();
-    let mut state = State::new();
+    let mut state = State::founded();
     let mut apply = |days_ago: i64, command: &Command| {
         let time_us = LOADED_US - days_ago * DAY_US;
         let at = At { index: state.applied() + 1, term: 1, time_us };
@@ -135,7 +135,7 @@ async fn what_is_known_later_is_told_of_its_own_time_only() {
         ];
         row("health_summary", &cells)
     };
-    let mut state = State::new();
+    let mut state = State::founded();
     let commands = [
         row("resident", &[("resident_key", Cell::text("r")), ("as_of", ago(300))]),
         falls(0, 300),

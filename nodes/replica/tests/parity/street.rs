@@ -86,7 +86,7 @@ impl Street {
             seen: Seen::default(),
             _folder: folder,
         };
-        street.apply(CLOCK_US, &[Command::AgreeOn(Level::NEWEST)]);
+        street.apply(CLOCK_US, &[Command::Found(Level::NEWEST)]);
         // Before the first reading, so that every reading is kept for them.
         let views: Vec<Command> = crate::view::all()
             .iter()

@@ -24,21 +24,6 @@ pub struct Extension {
     pub(crate) feeds: OrdMap<String, Vec<String>>,
 }
 
-impl AccessStep {
-    /// Whether older programs do not know this step, so that it must not be proposed before [`Access::upgrade`].
-    pub fn needs_upgrade(&self) -> bool {
-        match self {
-            Self::IssueToken(_, wanted) => wanted.scope.has(Right::PersonRights),
-            Self::SignInWithCode(..)
-            | Self::EnrolTotp(..)
-            | Self::ConfirmTotp(..)
-            | Self::ResetTotp(..)
-            | Self::SetFeeds(..) => true,
-            _ => false,
-        }
-    }
-}
-
 impl Access {
     /// Switches to the roles and rules of level 10; a second call does nothing. Existing departments keep every feed.
     pub fn upgrade(&mut self) {

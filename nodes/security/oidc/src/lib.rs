@@ -16,6 +16,7 @@ mod claims;
 mod groups;
 mod keys;
 mod refused;
+mod signature;
 mod token;
 
 pub use claims::{Identity, Provider};

@@ -1,21 +1,13 @@
 //! An ID token: header, claims and signature, with dots between them.
 
 use crate::claims::{Claims, Identity, Provider};
-use crate::keys::{Algorithm, Keys, decode};
+use crate::keys::Keys;
 use crate::refused::Refused;
-use serde::Deserialize;
+use jsonwebtoken::errors::{Error, ErrorKind};
+use jsonwebtoken::{Algorithm, Validation};
 use serde_json::{Map, Value};
 
 const BYTES_MAX: usize = 64 << 10;
-
-#[derive(Deserialize)]
-struct Header {
-    alg: String,
-    #[serde(default)]
-    kid: String,
-    /// What has to be understood beside the standard: nothing is.
-    crit: Option<Value>,
-}
 
 /// Who somebody is, by a token that the provider has signed for this cluster. `nonce` is what the sign-in was begun
 /// with; empty where it was begun without. `userinfo` supplies profile claims that the token lacks.
@@ -27,29 +19,43 @@ pub fn verify(
     now_s: i64,
     userinfo: Option<&Map<String, Value>>,
 ) -> Result<Identity, Refused> {
-    let form = |said: &str| Refused::Form(said.to_owned());
     if token.len() > BYTES_MAX {
         return Err(Refused::Form(format!("{BYTES_MAX} bytes are read, it has {}", token.len())));
     }
-    let (signed, signature) =
-        token.rsplit_once('.').ok_or_else(|| form("it has three parts with dots between them"))?;
-    let (header, claims) = signed
-        .split_once('.')
-        .filter(|(_, claims)| !claims.contains('.'))
-        .ok_or_else(|| form("it has three parts with dots between them"))?;
-    let bytes =
-        |part: &str| decode(part).ok_or_else(|| form("its parts are base64url without padding"));
-    let header: Header = serde_json::from_slice(&bytes(header)?)
-        .map_err(|error| Refused::Form(format!("its header: {error}")))?;
+    Claims(signed_claims(token, keys)?).identity(provider, nonce, now_s, userinfo)
+}
+
+fn signed_claims(token: &str, keys: &Keys) -> Result<Map<String, Value>, Refused> {
+    let malformed = |error: Error| Refused::Form(error.to_string());
+    let header = jsonwebtoken::decode_header(token).map_err(malformed)?;
     if header.crit.is_some() {
-        return Err(form("its header wants something understood that is not known here (crit)"));
+        let why = "its header wants something understood that is not known here (crit)";
+        return Err(Refused::Form(why.to_owned()));
     }
-    let algorithm = Algorithm::named(&header.alg)?;
-    keys.check(algorithm, &header.kid, signed.as_bytes(), &bytes(signature)?)?;
-    // Nothing of the claims is looked at before somebody vouches for them.
-    let claims = serde_json::from_slice(&bytes(claims)?)
-        .map_err(|error| Refused::Form(format!("its claims: {error}")))?;
-    Claims(claims).identity(provider, nonce, now_s, userinfo)
+    let algorithm = match header.alg {
+        Algorithm::RS256 => "RS256",
+        Algorithm::ES256 => "ES256",
+        other => return Err(Refused::Algorithm(format!("{other:?}"))),
+    };
+    let kid = header.kid.unwrap_or_default();
+    let candidates = keys.candidates(header.alg, &kid);
+    if candidates.is_empty() {
+        return Err(Refused::UnknownKey { algorithm, kid });
+    }
+    // `Claims` checks these by the caller's clock, and names the actual and the expected value.
+    let mut validation = Validation::new(header.alg);
+    validation.required_spec_claims.clear();
+    validation.validate_exp = false;
+    validation.validate_aud = false;
+    crate::signature::install();
+    for key in candidates {
+        match jsonwebtoken::decode(token, key, &validation) {
+            Ok(signed) => return Ok(signed.claims),
+            Err(error) if matches!(error.kind(), ErrorKind::InvalidSignature) => {}
+            Err(error) => return Err(malformed(error)),
+        }
+    }
+    Err(Refused::Signature)
 }
 
 #[cfg(test)]

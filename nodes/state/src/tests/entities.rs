@@ -35,7 +35,7 @@ fn service(number: i64) -> Vec<Cell> {
 
 fn district(level: Level) -> State {
     let mut state = State::new();
-    apply(&mut state, NOW_US, &Command::AgreeOn(level));
+    apply(&mut state, NOW_US, &Command::Found(level));
     for (table, texts) in [
         ("grid", &["g", "990101001001"][..]),
         ("building", &["b", "g"]),
@@ -104,29 +104,6 @@ fn cases_count_from_the_upgrade_on_survive_a_snapshot_and_expire() {
     sos(&mut state, "elsewhere", NOW_US + 373 * DAY_US);
     assert_eq!(value(&state, ("dwelling", "w"), CASES), 0);
     assert!(!state.rows().has("alert", first.as_bytes()));
-}
-
-#[test]
-fn what_an_older_node_cannot_read_waits_for_level_8() {
-    let push = |entity, feature: &str| Command::PushView {
-        text: text(entity, feature),
-        author: String::new(),
-    };
-    let mut commented = service(1);
-    commented[12] = Cell::text("很好");
-    for (command, is_old) in [
-        (upsert("service_record", &service(1)), true),
-        (upsert("service_record", &commented), false),
-        (push("resident", SERVICES), true),
-        (push("resident", &SERVICES.replace("'ts'", "'comment'")), false),
-        (push("organisation", SERVICES), false),
-        (push("dwelling", CASES), false),
-        (push("grid", "column = 'grid.households'"), false),
-        (push("application", "column = 'subsidy.missing', transform = 'length'"), false),
-    ] {
-        assert_eq!(Level::DIGESTS.allows(&command.encode()), is_old, "{command:?}");
-        assert!(Level::STREAM_SCORING.allows(&command.encode()));
-    }
 }
 
 #[test]

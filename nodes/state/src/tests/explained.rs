@@ -25,7 +25,7 @@ fn raise(place: &str, parent: &str) -> Raise {
 
 #[test]
 fn what_an_outage_explains_tells_nobody_until_the_outage_is_over() {
-    let mut state = State::new();
+    let mut state = State::founded();
     let at = |index| At { index, term: 1, time_us: NOW_US };
     state.apply(at(1), &[Command::Tick.encode()]).unwrap();
     let parent = state.write_cases(|cases| cases.raise(at(2), raise("building:b1", "")));

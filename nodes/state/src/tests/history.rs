@@ -25,7 +25,7 @@ fn a_change_says_how_many_events_of_its_entry_came_before() {
         };
         Command::IngestEvents { events: ids.iter().map(event).collect() }.encode()
     };
-    let mut state = State::new();
+    let mut state = State::founded();
     let at = At { index: 4, term: 1, time_us: 1_790_000_000_000_000 };
     let entry = [resident("h1"), events(&["a", "b", "a"]), resident("h1"), resident("h2")];
     state.apply(at, &entry).unwrap();

@@ -23,7 +23,7 @@ fn raise(place: &str, severity: Severity) -> Raise {
 
 #[test]
 fn a_full_outbox_has_room_for_what_is_graver_and_never_says_told_of_who_was_not() {
-    let mut state = State::new();
+    let mut state = State::founded();
     state.clock_us = 1_790_000_000_000_000;
     let at = At { index: 1, term: 1, time_us: state.clock_us };
     let first = state.write_cases(|cases| cases.raise(at, raise("r1", Severity::Minor)));

@@ -34,7 +34,7 @@ fn counted(state: &State) -> (Tenth, u64, u64) {
 
 #[test]
 fn an_outcome_counts_once() {
-    let mut state = State::new();
+    let mut state = State::founded();
     assert_eq!(say(&mut state, "", of("r1", 1.0, 10)), 1);
     let once = counted(&state);
     assert_eq!((once.0.outcomes, once.1, once.2), (1, 1, 1));
@@ -50,7 +50,7 @@ fn an_outcome_counts_once() {
 
 #[test]
 fn an_id_holds_although_a_newer_score_was_found() {
-    let mut state = State::new();
+    let mut state = State::founded();
     assert_eq!(say(&mut state, "fall-17", of("r1", 1.0, 10)), 1);
     let newer = ObservedRecord { scored_us: 9, score: 0.9, ..of("r1", 1.0, 10) };
     assert_eq!(say(&mut state, "fall-17", newer), 1);
@@ -62,11 +62,11 @@ fn an_id_holds_although_a_newer_score_was_found() {
 
 #[test]
 fn a_correction_is_an_entry_and_takes_the_others_place() {
-    let mut state = State::new();
+    let mut state = State::founded();
     assert_eq!(say(&mut state, "", of("r1", 1.0, 10)), 1);
     assert_eq!(say(&mut state, "", of("r1", 0.0, 12)), 2);
     assert_eq!(say(&mut state, "", of("r1", 0.0, 12)), 2);
-    let mut right = State::new();
+    let mut right = State::founded();
     say(&mut right, "", of("r1", 0.0, 12));
     assert_eq!(counted(&state), counted(&right));
 }

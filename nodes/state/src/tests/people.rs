@@ -24,7 +24,7 @@ fn put(state: &mut State, table: &str, key: &str, more: &[(&str, Cell)]) {
 
 #[test]
 fn everybody_comes_by_in_the_order_of_the_register() {
-    let mut state = State::new();
+    let mut state = State::founded();
     for key in ["r3", "r1", "r5", "r2", "r4"] {
         register(&mut state, key, &[]);
     }
@@ -43,7 +43,7 @@ fn everybody_comes_by_in_the_order_of_the_register() {
 
 #[test]
 fn who_has_died_or_left_is_not_here() {
-    let mut state = State::new();
+    let mut state = State::founded();
     register(&mut state, "here", &[("status", Cell::text("living"))]);
     register(&mut state, "unsaid", &[]);
     register(&mut state, "dead", &[("status", Cell::text("Deceased"))]);

@@ -21,7 +21,7 @@ struct Home {
 /// there is one to tell.
 fn home() -> Home {
     let at = At { index: 0, term: 1, time_us: 1_790_000_000 * SECOND_US };
-    let mut home = Home { state: State::new(), at };
+    let mut home = Home { state: State::founded(), at };
     let fallback = ["daughter", "leader", "centre"].map(str::to_owned);
     home.state.cases.casework.linkage = Arc::new(Linkage { fallback, ..Linkage::default() });
     for (device, source) in [("s1", "g1"), ("s2", "g1"), ("d2", "g2")] {
@@ -104,7 +104,8 @@ impl Home {
     }
 
     fn silence(&mut self, scope: Scope, key: &str, for_s: u32) {
-        let wanted = SilenceWanted::new((scope, key), for_s, "fitter", "new detector");
+        let mut wanted = SilenceWanted::new((scope, key), for_s, "fitter", "new detector");
+        wanted.kinds = ["smoke", "gas_leak", "sos", "fall"].map(str::to_owned).into();
         let reply = self.done(&Command::BeginSilence(Box::new(wanted)));
         assert!(matches!(reply, Reply::Silence(_)), "{reply:?}");
     }

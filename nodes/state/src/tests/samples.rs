@@ -3,7 +3,7 @@
 use crate::{Command, Level, Reply, State};
 use features::{Asked, FeatureRows, FeatureView, HistoryMark, Payload, Status};
 use proptest::prelude::*;
-use schema::{At, DeclaredKind, Event, Kinds};
+use schema::{At, Event, Kinds};
 
 const SECOND_US: i64 = 1_000_000;
 const NOW_US: i64 = 1_800_000_000 * SECOND_US;
@@ -45,7 +45,7 @@ impl Node {
     fn new() -> Self {
         let mut node =
             Self { state: State::new(), view: FeatureView::parse(&view_text(WRIST)).unwrap() };
-        node.apply(0, &Command::AgreeOn(Level::NEWEST));
+        node.apply(0, &Command::Found(Level::NEWEST));
         assert_eq!(node.apply(0, &push(WRIST)), Reply::Done);
         node
     }
@@ -124,9 +124,9 @@ fn a_wrong_timestamp_hides_newer_samples_for_five_minutes_only() {
 
 #[test]
 fn replays_and_cancels_are_kept_from_their_level_on_and_expire_with_the_samples() {
-    for (level, is_kept) in [(Level::CITY, false), (Level::ATTRIBUTION, true)] {
+    for (level, is_kept) in [(Level::CITY, false), (Level::NEWEST, true)] {
         let mut node = Node { state: State::new(), ..Node::new() };
-        node.apply(0, &Command::AgreeOn(level));
+        node.apply(0, &Command::Found(level));
         node.apply(0, &Command::SetSampleRetention { seconds: 60 });
         let Command::IngestEvents { mut events } = packet(0, [1, 30]) else { unreachable!() };
         let cancel = Event {
@@ -185,32 +185,6 @@ fn a_flood_from_a_stuck_clock_takes_bounded_memory() {
 }
 
 #[test]
-fn nothing_new_is_written_while_an_older_node_may_read_it() {
-    let spo2 = DeclaredKind {
-        name: "spo2".into(),
-        unit: "%".into(),
-        min: 0.0,
-        max: 100.0,
-        actor: "test".into(),
-    };
-    for command in [
-        packet(0, [1]),
-        push("kind = 'heart_rate', aggregate = 'sequence', samples = 5, rate_hz = 1"),
-        push("kind = 'acceleration', aggregate = 'last'"),
-        Command::DeclareKind(Box::new(spo2)),
-        Command::SetSampleRetention { seconds: 1 },
-    ] {
-        let bytes = command.encode();
-        assert!(
-            !Level::DIGESTS.allows(&bytes) && Level::STREAM_SCORING.allows(&bytes),
-            "{command:?}"
-        );
-    }
-    let decoded = Command::decode(&packet(0, [1]).encode()).unwrap();
-    assert!(matches!(decoded, Command::IngestSamples { samples, .. } if samples.len() == 1));
-}
-
-#[test]
 fn a_wrong_sequence_is_refused_with_its_cause() {
     let mut node = Node::new();
     assert_eq!(FeatureView::parse(&node.view.to_toml().unwrap()).unwrap(), node.view);
@@ -229,4 +203,10 @@ fn a_wrong_sequence_is_refused_with_its_cause() {
         };
         assert!(why.to_string().contains(cause), "{why}");
     }
+}
+
+#[test]
+fn events_with_samples_are_a_command_of_their_own() {
+    let decoded = Command::decode(&packet(0, [1]).encode()).unwrap();
+    assert!(matches!(decoded, Command::IngestSamples { samples, .. } if samples.len() == 1));
 }

@@ -27,7 +27,7 @@ fn send(state: &mut State, time_us: i64, device: &str, kind: &str, value: f64) {
 
 fn ahead(level: Level) -> State {
     let mut state = State::new();
-    apply(&mut state, NOW_US, &[Command::AgreeOn(level)]);
+    apply(&mut state, NOW_US, &[Command::Found(level)]);
     send(&mut state, NOW_US, "kitchen", "gas", 0.0);
     send(&mut state, AHEAD_US, "kitchen", "gas", 0.0);
     send(&mut state, AHEAD_US, "button", "sos", 1.0);

@@ -2,7 +2,7 @@
 
 use super::street::{NOW_US, SECOND_US, Street, resident, street};
 use cases::{Action, Call, CallResult, EvacuationStep, Handover, Mark, Whereabouts};
-use saved::{By, Kind, Page, Push, SavedStep};
+use saved::Page;
 use schema::personal::{ERASED, Erasure};
 use schema::table::{Cell, encode_row};
 use schema::{At, civil};
@@ -37,18 +37,7 @@ fn roll(street: &Street) -> Vec<(&str, Option<Whereabouts>)> {
 }
 
 #[test]
-fn the_desk_is_written_and_stored_from_its_level_on() {
-    let schedule = "daily 07:00".parse().ok();
-    let push = Push { kind: Kind::Preset, text: "{}".to_owned(), is_shared: false, schedule };
-    let preset = Command::StepSaved {
-        step: Box::new(SavedStep::Push { name: "schedule.a".to_owned(), push }),
-        by: By { name: "li".to_owned(), keeps_all: false },
-    };
-    let evacuation = DeskStep::Evacuate { id: "e1".to_owned(), step: start() };
-    for command in [preset, Command::StepDesk(Box::new(evacuation))] {
-        let bytes = Command::Once { id: 1, command: Box::new(command) }.encode();
-        assert!(!Level::METRICS.allows(&bytes) && Level::DESK.allows(&bytes));
-    }
+fn the_desk_is_stored_from_its_level_on() {
     for (level, is_stored) in [(Level::METRICS, false), (Level::DESK, true)] {
         let mut state = State::new();
         let at = At { index: 1, term: 1, time_us: NOW_US };

@@ -66,6 +66,7 @@ pub(crate) fn street_at(level: Level) -> Street {
         written: Vec::new(),
         event_values: Vec::new(),
     };
+    street.done(&Command::Found(level));
     let text = |value: &str| Cell::text(value);
     street.done(&row(
         "grid",
@@ -104,7 +105,6 @@ pub(crate) fn street_at(level: Level) -> Street {
     ] {
         street.done(&relation("r1", other, kind, consent));
     }
-    street.done(&Command::AgreeOn(level));
     street
 }
 

@@ -196,8 +196,7 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
     }
     visit(&mut street, "needs_help");
     assert!(tasks(&street).is_empty());
-    let rules = Command::StepDesk(Box::new(DeskStep::SetTaskRules(TaskRules::shipped())));
-    assert!(!Level::CITY.allows(&rules.encode()) && TaskRules::shipped().check(false).is_ok());
+    assert!(TaskRules::shipped().check(false).is_ok());
     street.wait_s(1);
     street.done(&Command::AgreeOn(Level::NEWEST));
     assert!((1..300).contains(&tasks(&street).len()));
@@ -222,7 +221,6 @@ fn retention_removes_closed_tasks_and_leaves_open_ones() {
     street.wait_s(400 * DAY_S);
     assert_eq!(listed(&street), ["fall_prevention r1 closed", "fall_prevention r1 open"]);
     let set = RetentionStep::Set { kind: Tasks, days: Some(366) }.scheduled();
-    assert!(!Level::ATTRIBUTION.allows(&set.encode()));
     assert_eq!(street.done(&set), Reply::Done);
     street.done(&RetentionStep::Run { held: Vec::new(), rows: [(Tasks, 1)].into() }.scheduled());
     street.wait_s(400 * DAY_S);

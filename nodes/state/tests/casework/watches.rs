@@ -174,5 +174,4 @@ fn history_and_upgraded_sites_keep_every_packet() {
     let mut upgraded = known_watch(upgraded);
     wear(&mut upgraded, 5, 9.8, None);
     assert_eq!(recorded(&mut upgraded), (5, 5));
-    assert!(!Level::ATTRIBUTION.allows(&Command::SetSampleSummaries(true).encode()));
 }

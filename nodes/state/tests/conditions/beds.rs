@@ -5,18 +5,16 @@ use rules::Rules;
 use schema::Condition;
 use state::{Command, Level};
 
-fn street() -> Street {
-    let mut street = Street::new(&Rules { devices: Vec::new(), ..Rules::default() }, 1);
+fn street_at(level: Level) -> Street {
+    let mut street = Street::at_level(level, &Rules { devices: Vec::new(), ..Rules::default() }, 1);
     street.device("mat", "", "w0");
     street.device("resp", "", "w0");
     street
 }
 
-/// With one bed for the home, and with one for each mat.
-fn streets() -> Vec<Street> {
-    let mut upgraded = street();
-    upgraded.apply(&Command::AgreeOn(Level::ATTRIBUTION));
-    vec![street(), upgraded]
+/// With a bed for each mat, and with one for the home, by which logs from before level 17 are replayed.
+fn streets() -> [Street; 2] {
+    [Level::NEWEST, Level::CITY].map(street_at)
 }
 
 #[test]
@@ -80,7 +78,7 @@ fn breath_out_of_its_band_is_told_after_half_an_hour() {
         }
         assert_eq!(street.alerts("breath_low").len(), 1);
         // Out of bed nothing of it counts.
-        let mut out = self::street();
+        let mut out = street_at(Level::NEWEST);
         out.now("mat", "bed", 0.0);
         breathe(&mut out, 26.0, 40);
         assert_eq!(out.count(), 0);
@@ -132,7 +130,7 @@ fn a_breath_of_the_very_moment_in_which_the_bed_was_left_is_none() {
 }
 
 #[test]
-fn a_bed_that_says_nothing_any_more_says_nothing() {
+fn a_bed_is_occupied_for_a_day_after_its_last_report_or_measured_breath() {
     for mut street in streets() {
         street.now("mat", "bed", 1.0);
         street.wait(23 * HOUR_US);
@@ -144,11 +142,9 @@ fn a_bed_that_says_nothing_any_more_says_nothing() {
         street.now("resp", "respiration", 14.0);
         street.wait(2 * HOUR_US);
         street.now("resp", "respiration", 0.0);
-        assert_eq!(
-            street.condition("no_breath"),
-            Some(Condition::Cleared),
-            "who knows where they are"
-        );
+        let counts_breath = street.state.level() >= Level::V2;
+        let condition = if counts_breath { Condition::Firing } else { Condition::Cleared };
+        assert_eq!(street.condition("no_breath"), Some(condition));
         // What asks only that nobody says otherwise goes on.
         for _ in 0..32 {
             street.now("resp", "respiration", 26.0);
@@ -229,7 +225,7 @@ fn a_bed_that_is_heard_after_the_breath_that_stopped_in_it_tells_of_it() {
         let alert = street.alerts("no_breath").pop().unwrap();
         assert_eq!((alert.evidence, alert.event_us), (vec![id], stopped_us));
         // Also after a snapshot, and where the bed was known to be empty before.
-        let mut later = self::street();
+        let mut later = street_at(Level::NEWEST);
         later.now("mat", "bed", 0.0);
         later.wait(HOUR_US);
         later.now("resp", "respiration", 0.0);
@@ -250,7 +246,7 @@ fn a_late_word_of_the_bed_tells_of_no_breath_that_came_back_or_is_old() {
         street.now("resp", "respiration", 14.0);
         street.at("mat", "bed", 1.0, before_us);
         assert_eq!(street.count(), 0, "somebody breathes");
-        let mut old = self::street();
+        let mut old = street_at(Level::NEWEST);
         old.now("resp", "respiration", 0.0);
         old.wait(7 * HOUR_US);
         old.at("mat", "bed", 1.0, before_us);

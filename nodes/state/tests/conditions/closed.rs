@@ -244,9 +244,9 @@ fn a_vacated_home_raises_no_inactivity_and_reasons_are_in_the_zone() {
         (rule.limit_h, rule.first_week_h, rule.habit_times) = (2.0, 2.0, 0.0);
     }
     for (is_upgraded, silent) in [(false, 3), (true, 1)] {
-        let mut street = Street::new(&rules, 3);
+        let mut street = Street::at_level(state::Level::FIRST, &rules, 3);
         if is_upgraded {
-            street.apply(&Command::AgreeOn(state::Level::IMPORTS));
+            street.apply(&Command::AgreeOn(state::Level::NEWEST));
             let change =
                 state::SettingChange::Zone(schema::Zone::named("Asia/Tokyo", 540, Vec::new()));
             street.apply(&Command::ChangeSetting { change, actor: "li".to_owned() });

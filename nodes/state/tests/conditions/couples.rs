@@ -8,8 +8,7 @@ use state::{Command, Level};
 
 /// Home w0 of `r0` and `wife`, and w1 of `r1` alone.
 fn street_at(level: Level) -> Street {
-    let mut street = Street::new(&Rules { devices: Vec::new(), ..Rules::default() }, 2);
-    street.apply(&Command::AgreeOn(level));
+    let mut street = Street::at_level(level, &Rules { devices: Vec::new(), ..Rules::default() }, 2);
     street.row("resident", &[("resident_key", "wife"), ("household_id", "h0")]);
     street
 }

@@ -44,8 +44,7 @@ fn a_button_and_a_detector_that_has_reported_once_are_no_faults() {
         ("smoke", "smoke", Level::NEWEST),
         ("smoke", "smoke", Level::DEVICES),
     ] {
-        let mut street = Street::new(&Rules::initial(), 1);
-        street.apply(&Command::AgreeOn(level));
+        let mut street = Street::at_level(level, &Rules::initial(), 1);
         street.device("d", class, "w0");
         send(&mut street, first, 0.0, &[]);
         street.apply(&Command::AgreeOn(Level::NEWEST));

@@ -11,7 +11,6 @@ pub(super) const TEST: (&str, &str) = (marks::SELF_TEST, "");
 
 pub(super) fn home(rules: &Rules, class: &str) -> Street {
     let mut street = Street::new(rules, 1);
-    street.apply(&Command::AgreeOn(Level::NEWEST));
     street.device("d", class, "w0");
     street
 }
@@ -279,15 +278,11 @@ fn a_stuck_pulse_is_a_fault_until_it_changes() {
 
 #[test]
 fn nothing_of_this_happens_before_all_nodes_know_it() {
-    let mut street = Street::new(&Rules::default(), 1);
-    street.apply(&Command::AgreeOn(Level::ATTRIBUTION));
+    let mut street = Street::at_level(Level::ATTRIBUTION, &Rules::default(), 1);
     send(&mut street, "gas.alarm", 1.0, &[]);
     send(&mut street, "gas", 15.0, &[BRIDGE]);
     street.wait(HOUR_US);
     assert_eq!((street.count(), street.state.events_total()), (0, 1));
-    let push =
-        Command::PushRules(rules::RulePush::new(&Rules::suggested(), "li", "").into()).encode();
-    assert!(!Level::ATTRIBUTION.allows(&push) && Level::DEVICES.allows(&push));
 }
 
 #[test]

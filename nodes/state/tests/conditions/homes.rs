@@ -264,7 +264,9 @@ fn a_home_without_a_habit_is_given_more_time_for_a_week() {
 fn a_home_whose_gateway_is_worked_on_is_missed_when_that_is_over() {
     let mut street = street(vec![still(4.0, 0.0)]);
     street.now("pir", "motion", 1.0);
-    let silence = SilenceWanted::new((Scope::Gateway, "gw"), 6 * 3_600, "fitter", "a new gateway");
+    let mut silence =
+        SilenceWanted::new((Scope::Gateway, "gw"), 6 * 3_600, "fitter", "a new gateway");
+    silence.kinds = vec!["inactivity".to_owned()];
     let reply = street.apply(&Command::BeginSilence(Box::new(silence)));
     assert!(matches!(reply, Reply::Silence(_)), "{reply:?}");
     street.wait(5 * HOUR_US);

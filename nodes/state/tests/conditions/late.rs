@@ -1,6 +1,7 @@
 //! Events that come late: they count where they belong, correct what rested on their absence, and wake
 //! nobody when they are old.
 
+use super::replays::replay;
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use rules::{AlertRule, Rules};
 use schema::event::REPLAY;
@@ -98,8 +99,12 @@ fn a_clock_that_stays_behind_is_a_fault_and_a_backfill_is_none() {
 
 /// A home with a button.
 fn button() -> Street {
+    button_at(state::Level::NEWEST)
+}
+
+fn button_at(level: state::Level) -> Street {
     let sos = AlertRule::counting(("sos", "sos"), 1.0, (1, 60), (Severity::Critical, 3));
-    let mut street = Street::new(&Rules { alerts: vec![sos], ..Rules::bare() }, 1);
+    let mut street = Street::at_level(level, &Rules { alerts: vec![sos], ..Rules::bare() }, 1);
     street.device("p", "sos", "w0");
     street
 }
@@ -140,6 +145,12 @@ fn who_presses_a_button_whose_clock_is_known_to_be_behind_is_heard() {
 #[test]
 fn an_alarm_from_before_the_clock_was_known_is_told_with_the_clock() {
     let mut street = button();
+    street.at("p", "sos", 1.0, street.now_us - 8 * HOUR_US);
+    assert_eq!(street.alerts("sos").len(), 1);
+    assert!(street.said("sos").contains("the device's clock says"), "{}", street.said("sos"));
+
+    // A log from before level 9 has a fault in its place, once the clock is known to be wrong.
+    let mut street = button_at(state::Level::DIGESTS);
     for kind in ["sos", "heartbeat", "heartbeat"] {
         assert_eq!(street.count(), 0);
         street.at("p", kind, 1.0, street.now_us - 8 * HOUR_US);
@@ -152,7 +163,7 @@ fn an_alarm_from_before_the_clock_was_known_is_told_with_the_clock() {
 
 /// At the pace of life old presses stay behind by the same time, as those of a wrong clock do.
 #[test]
-fn a_replay_at_the_pace_of_life_calls_nobody() {
+fn a_replay_at_the_pace_of_life_calls_nobody_if_it_is_marked() {
     for is_marked in [true, false] {
         let mut street = button();
         for _ in 0..12 {
@@ -167,10 +178,8 @@ fn a_replay_at_the_pace_of_life_calls_nobody() {
             street.apply(&Command::IngestEvents { events: vec![press] });
             street.wait(20 * MINUTE_US);
         }
-        assert!(street.alerts("sos").is_empty());
-        let told = street.alerts("device_fault");
-        assert!(told.iter().all(|alert| alert.severity != Severity::Critical), "{told:?}");
-        assert!(!is_marked || told.is_empty());
+        assert_eq!(street.alerts("sos").len(), usize::from(!is_marked));
+        assert!(!is_marked || street.count() == 0);
     }
 }
 
@@ -233,15 +242,15 @@ fn a_replay_of_the_last_days_pages_nobody() {
     let begin_us = street.now_us - 5 * DAY_US;
     for hour in 0..96 {
         let at_us = begin_us + hour * HOUR_US;
-        street.at("box", "heartbeat", 1.0, at_us);
-        street.at("d", "door", 1.0, at_us);
-        street.at("m", "motion", 1.0, at_us);
-        street.at("s", "battery", 5.0, at_us);
-        street.at("b", "bed", if hour % 2 == 0 { 1.0 } else { 0.0 }, at_us);
+        replay(&mut street, "box", "heartbeat", 1.0, at_us);
+        replay(&mut street, "d", "door", 1.0, at_us);
+        replay(&mut street, "m", "motion", 1.0, at_us);
+        replay(&mut street, "s", "battery", 5.0, at_us);
+        replay(&mut street, "b", "bed", if hour % 2 == 0 { 1.0 } else { 0.0 }, at_us);
         for second in 0..20 {
             let value = if second % 2 == 0 { 9.0 } else { 0.0 };
-            street.at("g", "gas", value, at_us + second * SECOND_US);
-            street.at("s", "smoke", value, at_us + second * SECOND_US);
+            replay(&mut street, "g", "gas", value, at_us + second * SECOND_US);
+            replay(&mut street, "s", "smoke", value, at_us + second * SECOND_US);
         }
     }
     street.wait(2 * DAY_US);

@@ -9,7 +9,6 @@ fn street() -> Street {
     let mut rules = Rules { nights: Rules::default().nights, ..Rules::bare() };
     rules.nights[0].readings = 5;
     let mut street = Street::new(&rules, 1);
-    street.apply(&state::Command::AgreeOn(state::Level::NEWEST));
     street.device("belt", "resp", "w0");
     street.device("mat", "bed", "w0");
     street

@@ -3,7 +3,7 @@
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use rules::{DeviceClass, OutingRule, Rules, When};
 use schema::{Condition, Severity};
-use state::{Command, Level};
+use state::Command;
 
 const GONE: &str = "gone";
 
@@ -21,8 +21,6 @@ fn rules() -> Rules {
 /// Two in the morning, in a home with a front door, a motion sensor and a bed.
 fn at_two(rules: &Rules) -> Street {
     let mut street = Street::new(rules, 1);
-    // Snapshots have rules over outings from this level on.
-    street.apply(&Command::AgreeOn(Level::OUTINGS));
     for (device, class) in [("pir", "motion"), ("front", "door"), ("mat", "bed")] {
         street.device(device, class, "w0");
     }

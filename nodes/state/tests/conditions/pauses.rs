@@ -7,13 +7,12 @@ use rules::Rules;
 use schema::table::{Cell, encode_row};
 use schema::{Condition, EntityKind, Severity};
 use scores::{EntityScore, Finding, ScoreAlert, ScoreBatch};
-use state::{Command, DeskStep, Level, Reply};
+use state::{Command, DeskStep, Reply};
 use std::ops::Range;
 
 /// Homes with a sensor d0, d1... that sends no heartbeats, at 10 o'clock after four ordinary days.
 fn street(homes: usize) -> Street {
     let mut street = Street::new(&Rules::suggested(), homes);
-    street.apply(&Command::AgreeOn(Level::NEWEST));
     for home in 0..homes {
         street.device(&format!("d{home}"), "", &format!("w{home}"));
     }
@@ -173,7 +172,6 @@ fn stillness_counts_from_the_end_of_an_absence_however_it_ends() {
 #[test]
 fn a_department_cannot_leave_an_absence_open() {
     let mut street = Street::new(&Rules::default(), 2);
-    street.apply(&Command::AgreeOn(Level::NEWEST));
     for (resident, until, days) in
         [("r0", Cell::Null, 30), ("r1", Cell::Time(street.now_us + 900 * DAY_US), 90)]
     {
@@ -187,9 +185,6 @@ fn a_department_cannot_leave_an_absence_open() {
             [end_us - 1, end_us].map(|it| street.state.homes().is_away(resident, it)),
             [true, false]
         );
-        for new in [load, command(resident, AbsenceStep::End { id: String::new() })] {
-            assert!(!Level::CITY.allows(&new.encode()) && Level::ATTRIBUTION.allows(&new.encode()));
-        }
     }
 }
 

@@ -259,8 +259,9 @@ fn a_flapping_sensor_is_a_fault_and_no_hazard() {
         // Steady from now on: sound again after ten quiet minutes, and believed.
         street.wait(10 * MINUTE_US);
         assert_eq!(street.condition("device_fault"), Some(Condition::Cleared));
+        // Counts, since a state that is repeated would count once.
         for _ in 0..3 {
-            street.now("a", "water", 1.0);
+            street.now("a", "water", 2.0);
         }
         assert_eq!(street.alerts("found").len(), 1);
     }

@@ -9,7 +9,7 @@ use scores::{ScoreAlert, ScoreRecord};
 use state::Command;
 
 /// An event as `hearth replay` sends it.
-fn replay(street: &mut Street, device: &str, kind: &str, value: f64, at_us: i64) {
+pub(super) fn replay(street: &mut Street, device: &str, kind: &str, value: f64, at_us: i64) {
     let mut event = street.event(device, kind, value, at_us);
     event.attributes.insert(REPLAY.to_owned(), "1".to_owned());
     street.apply(&Command::IngestEvents { events: vec![event] });
@@ -82,9 +82,10 @@ fn a_recording_brings_no_device_back_to_be_missed_once_more() {
 }
 
 /// What a model finds after nothing but a recording has spoken is written down, and told to nobody.
+/// Today the scorer decides this, and sends no finding.
 #[test]
-fn a_score_of_a_recording_pages_nobody() {
-    let mut street = Street::new(&Rules::bare(), 1);
+fn in_a_log_from_before_level_8_a_score_of_a_recording_pages_nobody() {
+    let mut street = Street::at_level(state::Level::DIGESTS, &Rules::bare(), 1);
     street.device("p", "", "w0");
     let score = |street: &mut Street, features: &str| {
         let alert = ScoreAlert { kind: "fall_risk".to_owned(), severity: Severity::Major };

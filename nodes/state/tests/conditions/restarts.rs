@@ -8,8 +8,7 @@ use state::{Command, IngestCounts, Level};
 const YEAR_2000_US: i64 = 946_684_800_000_000;
 
 fn home(level: Level) -> Street {
-    let mut street = Street::new(&Rules { version: 2, ..Rules::default() }, 1);
-    street.apply(&Command::AgreeOn(level));
+    let mut street = Street::at_level(level, &Rules { version: 2, ..Rules::default() }, 1);
     street.device("d", "other", "w0");
     street
 }
@@ -44,7 +43,7 @@ fn ids_from_before_the_upgrade_stay_known_and_hide_no_alarm() {
     let sos =
         Event { kind: "sos".into(), event_time_us: street.now_us + MINUTE_US, ..beat.clone() };
     assert_eq!((send(&mut street, &beat), send(&mut street, &sos)), ((1, 0), (0, 0)));
-    street.apply(&Command::AgreeOn(Level::INTEGRITY));
+    street.apply(&Command::AgreeOn(Level::NEWEST));
     street.wait(MINUTE_US);
     street.restart();
     assert_eq!((send(&mut street, &beat), send(&mut street, &sos)), ((0, 0), (1, 1)));

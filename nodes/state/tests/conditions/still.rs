@@ -3,7 +3,7 @@
 use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
 use rules::Rules;
 use schema::Condition;
-use state::Command;
+use state::{Command, Level};
 
 /// The default set without what speaks of doors that stay shut and of batteries.
 fn rules() -> Rules {
@@ -14,7 +14,11 @@ fn rules() -> Rules {
 
 /// A home with a gateway that is heard every hour, a motion sensor, a door and a sleep monitor.
 fn street() -> Street {
-    let mut street = Street::new(&rules(), 1);
+    street_at(Level::NEWEST)
+}
+
+fn street_at(level: Level) -> Street {
+    let mut street = Street::at_level(level, &rules(), 1);
     for (device, class) in
         [("pir", "motion"), ("front", "door"), ("sleep", "resp"), ("gw", "gateway")]
     {
@@ -44,6 +48,12 @@ const WELL: Says = Says { gateway: true, moves: true, breathes: true };
 const STILL: Says = Says { gateway: true, moves: false, breathes: false };
 const SILENT: Says = Says { gateway: false, moves: false, breathes: false };
 
+/// The rate changes by the hour, since one that never does is a stuck sensor.
+fn breathe(street: &mut Street) {
+    let rate = 15.0 + (hour(street) % 2) as f64;
+    street.now("sleep", "respiration", rate);
+}
+
 /// Lives from 6 to 22 o'clock with a movement every half hour but for a nap from 13 to 15, sleeps
 /// beside a monitor.
 fn live(street: &mut Street, says: Says, us: i64) {
@@ -60,7 +70,7 @@ fn live(street: &mut Street, says: Says, us: i64) {
             street.now("pir", "motion", 1.0);
         }
         if says.breathes && !is_awake {
-            street.now("sleep", "respiration", 15.0);
+            breathe(street);
         }
         street.wait((30 * MINUTE_US).min(to_us - street.now_us));
     }
@@ -103,12 +113,10 @@ fn who_falls_before_the_evening_is_missed_at_night_unless_breath_is_seen() {
 
 #[test]
 fn a_watchs_barometer_is_no_movement_and_a_mat_is() {
-    use state::Level;
     for (level, device, cases) in
-        [(Level::DEVICES, "watch", 1), (Level::DEVICES, "mat", 0), (Level::ATTRIBUTION, "watch", 0)]
+        [(Level::NEWEST, "watch", 1), (Level::NEWEST, "mat", 0), (Level::ATTRIBUTION, "watch", 0)]
     {
-        let mut street = street();
-        street.apply(&Command::AgreeOn(level));
+        let mut street = street_at(level);
         street.device("watch", "wear", "w0");
         street.device("mat", "pressure", "w0");
         street.now("watch", "heart_rate", 70.0);
@@ -152,7 +160,7 @@ fn who_stays_in_bed_and_breathes_is_missed_after_twelve_hours_of_day() {
     let ill_us = street.now_us;
     let us_left = |street: &Street| street.now_us - ill_us;
     while us_left(&street) < 24 * HOUR_US && street.count() == 0 {
-        street.now("sleep", "respiration", 15.0);
+        breathe(&mut street);
         street.now("gw", "heartbeat", 1.0);
         street.wait(15 * MINUTE_US);
     }

@@ -4,7 +4,7 @@ use cases::Alert;
 use rules::{RulePush, Rules};
 use schema::table::encode_row;
 use schema::{At, Condition, Event, civil};
-use state::{Command, Reply, State};
+use state::{Command, Level, Reply, State};
 use std::collections::BTreeMap;
 
 /// 10 o'clock in the morning where the default rules are at home.
@@ -30,6 +30,11 @@ pub(crate) struct Street {
 impl Street {
     /// Homes w0, w1... of one resident each in building b0, under these rules.
     pub(crate) fn new(rules: &Rules, homes: usize) -> Self {
+        Self::at_level(Level::NEWEST, rules, homes)
+    }
+
+    /// The same in a cluster of an earlier release, for tests of its log and its upgrade.
+    pub(crate) fn at_level(level: Level, rules: &Rules, homes: usize) -> Self {
         let mut street = Self {
             state: State::new(),
             now_us: TEN_US,
@@ -38,6 +43,7 @@ impl Street {
             boot: 1,
             said_us: BTreeMap::new(),
         };
+        street.apply(&Command::Found(level));
         street.row("grid", &[("grid_id", "g"), ("community", "990101001001")]);
         street.row("building", &[("building_id", "b0"), ("grid_id", "g")]);
         for home in 0..homes {

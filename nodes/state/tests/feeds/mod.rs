@@ -167,7 +167,7 @@ struct Replica {
 impl Replica {
     fn new(specs: &[FeedSpec]) -> Self {
         let mut replica = Self {
-            state: State::new(),
+            state: State::founded(),
             index: 0,
             history: Vec::new(),
             provenance: 0,

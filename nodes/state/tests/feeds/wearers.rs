@@ -36,15 +36,9 @@ fn send(state: &mut State, feed: &str, seq: u64, row: Vec<u8>) {
 }
 
 #[test]
-fn wearers_wait_for_their_level_and_outlast_a_load_that_does_not_know_them() {
+fn wearers_outlast_a_load_that_does_not_know_them() {
     let named = load(device("w", &["her", "", "", ""]));
-    let feed = Command::DeclareFeed(Box::new(spec("f", "vendor", "device", &["wearer_key"])));
-    for command in [named.encode(), feed.encode()] {
-        assert!(!Level::CITY.allows(&command) && Level::ATTRIBUTION.allows(&command));
-    }
-    assert!(Level(0).allows(&load(device("w", &[])).encode()));
-    let mut state = State::new();
-    apply(&mut state, &Command::AgreeOn(Level::ATTRIBUTION));
+    let mut state = State::founded();
     for (row, kept) in
         [(device("w", &[]), 1), (device("other", &[]), 0), (device("w", &[""; 4]), 0)]
     {
@@ -72,7 +66,7 @@ fn a_sites_own_room_keeps_its_values_across_the_level() {
     send(&mut state, "f", 1, device("w", &["kitchen"]));
     assert_eq!(value(&state), Cell::text("kitchen"));
     assert_eq!(state.rows().text("device", "d", "wearer_key"), None);
-    apply(&mut state, &Command::AgreeOn(Level::ATTRIBUTION));
+    apply(&mut state, &Command::AgreeOn(Level::NEWEST));
     send(&mut state, "f", 2, device("w", &["her", "", "", "", "hall"]));
     assert_eq!(
         (value(&state), state.homes().devices_naming("her")),
@@ -82,8 +76,7 @@ fn a_sites_own_room_keeps_its_values_across_the_level() {
 
 #[test]
 fn an_erasure_finds_a_former_wearer_behind_a_newer_feeds_row() {
-    let mut state = State::new();
-    apply(&mut state, &Command::AgreeOn(Level::ATTRIBUTION));
+    let mut state = State::founded();
     send(&mut state, "old", 1, device("w", &["her", "", "", ""]));
     send(&mut state, "new", 2, device("w", &["him", "", "", ""]));
     let table = schema::civil::table("device").unwrap();

@@ -30,7 +30,7 @@ impl Node {
 
     pub(super) fn new(level: Level, today: Date) -> Self {
         let mut node = Self { today, ..Self::open(State::new().to_bytes().unwrap()) };
-        node.apply(&Command::AgreeOn(level)).unwrap();
+        node.apply(&Command::Found(level)).unwrap();
         for table in ["resident", "household"] {
             let spec =
                 format!("feed = '{table}'\nversion = 1\ndepartment = '民政局'\ntable = '{table}'");

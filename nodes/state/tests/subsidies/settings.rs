@@ -17,13 +17,12 @@ fn is_entitled(office: &Office) -> bool {
 fn set_district(office: &mut Office, code: &str, replace: bool) -> bool {
     let change = SettingChange::District { code: code.to_owned(), replace };
     let command = Command::ChangeSetting { change, actor: "li".to_owned() };
-    assert!(!Level::STREAM_SCORING.allows(&command.encode()));
     office.says(JUNE_US, &command) == Reply::Done
 }
 
 #[test]
 fn a_cluster_keeps_its_district_from_the_upgrade_on() {
-    for (level, keeps) in [(Level::STREAM_SCORING, false), (Level::INTEGRITY, true)] {
+    for (level, keeps) in [(Level::STREAM_SCORING, false), (Level::NEWEST, true)] {
         let mut office = Office::at(Level::STREAM_SCORING);
         office.in_force();
         office.says(JUNE_US, &Command::AgreeOn(level));
@@ -63,7 +62,7 @@ fn without_a_setting_the_district_with_grids_is_adopted_once() {
 #[test]
 fn a_neighbour_that_is_loaded_first_is_not_adopted() {
     let mut office = Office { state: State::new(), changes: Vec::new() };
-    office.says(JUNE_US, &Command::AgreeOn(Level::INTEGRITY));
+    office.says(JUNE_US, &Command::Found(Level::NEWEST));
     office.row("resident", &[("resident_key", "r1"), ("hukou_code12", "990101001001")]);
     office.in_force();
     office.row("region", &NEIGHBOUR);

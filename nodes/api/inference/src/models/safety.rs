@@ -18,8 +18,6 @@ const LOOK_AGAIN: Duration = Duration::from_millis(100);
 const AFTER_FAILURE: Duration = Duration::from_secs(10);
 /// How long after its founding a cluster is not ready without them.
 const AWAITED_US: i64 = 60_000_000;
-/// A new cluster agrees on its level within so many entries, unless a member is away.
-const AGREED_BY_INDEX: u64 = 64;
 
 /// What is left to do for one model.
 enum Next {
@@ -51,17 +49,10 @@ fn next(state: &State, name: &str) -> Option<Next> {
 
 /// Whether the cluster has just been founded, and these models are still to come.
 pub(crate) fn are_awaited(inference: &Inference, state: &State) -> bool {
-    let is_founding = match state.desk().founded_us {
-        Some(at_us) => {
-            state.clock_us() < at_us + AWAITED_US
-                && SAFETY.iter().any(|(name, _)| next(state, name).is_some())
-        }
-        None => {
-            state.level() == Level::default()
-                && state.applied() < AGREED_BY_INDEX
-                && inference.replica.raft().has_identity()
-        }
-    };
+    let is_founding = state.desk().founded_us.is_some_and(|at_us| {
+        state.clock_us() < at_us + AWAITED_US
+            && SAFETY.iter().any(|(name, _)| next(state, name).is_some())
+    });
     is_founding && inference.replica.settings().cluster.safety_models
 }
 

@@ -21,7 +21,7 @@ use raft::ReadLevel;
 use scores::{ModelAction, ModelPush, ModelRecord, ModelStep, Purpose};
 use serving::{ServingError, push_check};
 use sha2::{Digest as _, Sha256};
-use state::{Command, Level};
+use state::Command;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -194,10 +194,6 @@ pub(crate) async fn register(
     let mut notes = push_check::of_view(&inference.serving, &package, view.as_deref())
         .map_err(|error| from_push(&error))?;
     notes.extend(push_check::of_ignored(&package).into_iter().chain(estimate));
-    if let Some(required) = required_level(&package) {
-        let known = inference.replica.until_level(|level| level >= required).await;
-        known.map_err(|error| from_raft(&error))?;
-    }
     let (golden, footprint) =
         (package.golden().ok().flatten(), verdict.footprint.unwrap_or_default());
     let meaning = Box::pin(push_check::of_meaning(&inference.serving, package, footprint)).await;
@@ -242,29 +238,6 @@ fn check_card(inference: &Inference, package: &Package) -> Result<(), Status> {
         )));
     }
     Ok(())
-}
-
-/// The level from which every node can load this package.
-fn required_level(package: &Package) -> Option<Level> {
-    let manifest = package.manifest();
-    let layout = package.layout();
-    let keys = [
-        (layout.tokenizer.is_some() || !layout.file_order.is_empty(), Level::ATTRIBUTION),
-        (
-            manifest.demands.values().any(|it| it.default.is_some_and(f64::is_nan)),
-            Level::ATTRIBUTION,
-        ),
-        (!package.is_plain_tabular(), Level::STREAM_SCORING),
-        (manifest.confirm.is_some(), Level::ATTRIBUTION),
-        (manifest.confirm.is_some() && layout.sequence_count() > 1, Level::DEVICES),
-        (manifest.no_skill.is_some(), Level::STREAM_SCORING),
-        (manifest.trained_on.is_some() || manifest.baseline.is_some(), Level::BENEFITS),
-        (!manifest.applies.is_empty(), Level::APPLIES),
-        (manifest.alert.as_ref().is_some_and(|it| !it.applies.is_empty()), Level::STREAM_SCORING),
-        (manifest.coverage.is_some(), Level::ATTRIBUTION),
-        (!manifest.scoring.is_empty(), Level::STREAM_SCORING),
-    ];
-    keys.into_iter().filter_map(|(is_used, level)| is_used.then_some(level)).max()
 }
 
 /// Packages stay for as long as decisions may be replayed, so that they have to fit.
@@ -418,6 +391,7 @@ async fn step(
     if !force && is_promotion(inference, &name, &version, (action, share)) {
         check_promotion(inference, &name, &version).await?;
     }
+    let (action, version) = super::rollback::resolve(inference, &name, action, version)?;
     let config = &inference.serving.settings.models;
     let step = ModelStep {
         name,

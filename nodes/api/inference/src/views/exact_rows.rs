@@ -7,7 +7,7 @@ use crate::Inference;
 use authorization::status::from_raft;
 use features::{Aggregate, FeatureView, Source};
 use raft::ReadLevel;
-use state::{Command, Level};
+use state::Command;
 use tonic::Status;
 
 macro_rules! shipped_views {
@@ -27,10 +27,10 @@ pub(crate) async fn push_command(
     let replica = &inference.replica;
     let Ok(view) = FeatureView::parse(&text) else { return Ok(Command::PushView { text, author }) };
     let keys = [
-        leaves_limit_open(&view).then_some(("exact_rows", Level::ATTRIBUTION)),
-        leaves_rounding_open(&view).then_some(("exact_quantiles", Level::DEVICES)),
+        leaves_limit_open(&view).then_some("exact_rows"),
+        leaves_rounding_open(&view).then_some("exact_quantiles"),
     ];
-    for (key, needed) in keys.into_iter().flatten() {
+    for key in keys.into_iter().flatten() {
         let current = replica::reading::reach_level(replica, ReadLevel::Linearizable).await;
         current.map_err(|error| from_raft(&error))?;
         let is_stored = {
@@ -41,7 +41,7 @@ pub(crate) async fn push_command(
                 .get(view.name(), view.version())
                 .is_some_and(|it| it.record.text == text)
         };
-        if !is_stored && replica.until_level(|level| level >= needed).await.is_ok() {
+        if !is_stored {
             text = format!("{key} = true\n{}", text.trim_start_matches('\u{feff}'));
         }
     }

@@ -105,7 +105,7 @@ impl Intake {
         let receipt = formats::Receipt {
             at_us: received_us.unwrap_or_else(|| next_receipt_us(alarms.now_us)),
             is_retained: message.is_retained,
-            delivery: (check.level >= state::Level::DEVICES).then_some(delivery),
+            delivery: Some(delivery),
             record: message.record.as_deref(),
             register: Some(&*self.api),
         };
@@ -267,14 +267,11 @@ impl Intake {
         self.api.replica.metrics().ingested(&counts);
     }
 
-    /// A node that has just started, or a new cluster, does not know its level yet.
+    /// A node that has just started does not know the declared kinds yet.
     async fn catch_up(&self) {
         let replica = &self.api.replica;
-        if replica.machine().event_check().level < state::Level::DEVICES {
+        if replica.machine().event_check().level < state::Level::V1 {
             drop(replica::reading::reach_level(replica, raft::ReadLevel::Linearizable).await);
-            if replica.machine().event_check().is_new {
-                drop(replica.until_level(|level| level > state::Level::FIRST).await);
-            }
         }
     }
 

@@ -3,12 +3,11 @@
 use crate::IngestApi;
 use crate::imports::{correction, detached};
 use authorization::caller::{check_sees, current};
-use authorization::status::from_raft;
 use authorization::write_scope::{covers_device, outside};
 use proto::hearth::{DevicePage, SetDeviceRequest};
 use schema::table::Cell;
 use schema::{EntityKind, civil};
-use state::{Level, State};
+use state::State;
 use std::sync::Arc;
 use tonic::Status;
 
@@ -102,10 +101,6 @@ pub(super) async fn set(
 ) -> Result<DevicePage, Status> {
     let id = handlers::sent::id("device_id", request.device_id.trim())?;
     let request = SetDeviceRequest { device_id: id.clone(), ..request };
-    api.replica
-        .until_level(|it| it >= Level::ATTRIBUTION)
-        .await
-        .map_err(|error| from_raft(&error))?;
     let (values, owned) = (values(&api.replica.machine().read(), &request)?, Arc::clone(api));
     detached(async move {
         correction::set_row(

@@ -6,7 +6,6 @@ use schema::dictionary;
 use schema::geo::{Datum, outline};
 use schema::regions::full_region_code;
 use schema::table::{Cell, Table, decode_row, encode_row};
-use state::Level;
 use tonic::Status;
 
 /// Pads published region codes, unless an earlier release registered the region under the short one.
@@ -23,7 +22,7 @@ pub(super) fn pad_codes(
             .is_some_and(|it| it.refers.as_deref() == Some("region")),
     };
     let columns: Vec<usize> = (0..table.columns.len()).filter(is_code).collect();
-    if columns.is_empty() || api.replica.machine().read().level() < Level::IMPORTS {
+    if columns.is_empty() {
         return Ok(());
     }
     rewrite(rows, |cells| {

@@ -133,12 +133,6 @@ impl Feeds for FeedsService {
         let site = site::latest_site(&self.0).await?;
         let (spec, reading) = part(&site, &text).map_err(Status::invalid_argument)?;
         let name = spec.feed.clone();
-        if !reading.is_empty() {
-            // Before anything is written: a feed is not declared by halves.
-            let command = Command::SetFeedReading { feed: name.clone(), reading: reading.clone() };
-            let known = self.0.replica.until_all_know(&command.encode()).await;
-            known.map_err(|error| from_raft(&error))?;
-        }
         self.0.propose(&Command::DeclareFeed(Box::new(spec))).await?;
         self.keep_reading(&name, reading).await?;
         let declared = self.listed(&name).await?.pop();

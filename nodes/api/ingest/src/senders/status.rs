@@ -5,7 +5,7 @@ use metrics::Scrape;
 use mqtt::Figure;
 use proto::hearth::{SourcePartition, SourceStatus};
 use registers::{SourceProgress, SourceState};
-use state::{Command, Level, State};
+use state::{Command, State};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -171,17 +171,12 @@ fn news(
     // An HTTP source has no connection, so it is healthy once this node can run it.
     let health = if transport == "http" { Some(Ok(())) } else { figure.health.lock().clone() };
     let error = error.or_else(|| Some(health?.err().unwrap_or_default()));
-    let error = error.filter(|it| {
-        is_leader
-            && state.level() >= Level::IMPORTS
-            && (known.changed_us == 0 || *it != known.error)
-    });
+    let error = error.filter(|it| is_leader && (known.changed_us == 0 || *it != known.error));
     let health = error.map(|error| Command::RecordSource {
         name: name.clone(),
         state: SourceState { error, changed_us, ..known }.into(),
     });
-    let progress =
-        (state.level() >= Level::DEVICES).then(|| std::mem::take(&mut *figure.unrecorded.lock()));
-    let progress = progress.filter(|it| *it != SourceProgress::default());
+    let progress = std::mem::take(&mut *figure.unrecorded.lock());
+    let progress = Some(progress).filter(|it| *it != SourceProgress::default());
     [health, progress.map(|it| Command::RecordSourceProgress { name, progress: it.into() })]
 }

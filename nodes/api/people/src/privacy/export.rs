@@ -97,9 +97,8 @@ pub(super) fn in_state(state: &State, key: &str) -> [Kept; 6] {
     let positions = state::positions::of_resident(state, key).into_iter();
     let positions =
         positions.map(|(id, it)| serde_json::json!({ "alert_id": id, "position": it }).to_string());
-    let outcome = if state.level() >= state::Level::ATTRIBUTION { "blanked" } else { "kept" };
     [
-        ("free_text", outcome, texts.collect()),
+        ("free_text", "blanked", texts.collect()),
         ("district_handover", "blanked", transfers.collect()),
         ("claim_document", "erased", documents(state, key)),
         ("evacuation_roll", "erased", marks.collect()),

@@ -159,7 +159,7 @@ pub(super) fn of_erasure(state: &State, key: &str, own: &Residence) -> Vec<Strin
         unlinked.map(|table| table.name.as_str()).collect(),
     );
     texts.extend([
-        if state.level() >= state::Level::ATTRIBUTION { "Records of money lose the reasons that staff wrote. The audit log keeps its own, masked." } else { "NOT ERASED: the reasons in records of money and corrections. Erase again after `hearth cluster finish-upgrade`." },
+        "Records of money lose the reasons that staff wrote. The audit log keeps its own, masked.",
         "Older backups still have the data: save `hearth person erasures` and give it to a restore.",
         "Bytes that no query reaches stay in the log and the warehouse's file until overwritten.",
     ].map(str::to_owned));

@@ -63,11 +63,8 @@ pub(super) async fn copy(
     }
     if let Some(table) = schema::civil::table("time_zone") {
         let (wanted, schema) = (("FROM time_zone", String::new()), warehouse::table_schema(table));
-        match copy_rows(client, scratch, (table.name, &wanted, &schema), log_index).await {
-            // An older node has no such table.
-            Ok(_) | Err(Error::Invalid(_) | Error::Query(_)) => scratch.define_local_time()?,
-            Err(error) => return Err(error),
-        }
+        copy_rows(client, scratch, (table.name, &wanted, &schema), log_index).await?;
+        scratch.define_local_time()?;
     }
     let wanted = (REGISTERS, String::new());
     let registers =
@@ -97,12 +94,8 @@ async fn copy_personal(
     (table, wanted, schema): (&str, &(&str, String), &Schema),
     through: u64,
 ) -> Result<u64, Error> {
-    let is_filtered = match client.query("SELECT 1 FROM restriction LIMIT 1").await {
-        Ok(answer) => answer.batches.iter().any(|batch| batch.num_rows() > 0),
-        // An older node has no such table.
-        Err(Error::Invalid(_) | Error::Query(_)) => false,
-        Err(error) => return Err(error),
-    };
+    let restricted = client.query("SELECT 1 FROM restriction LIMIT 1").await?;
+    let is_filtered = restricted.batches.iter().any(|batch| batch.num_rows() > 0);
     if !is_filtered {
         return copy_rows(client, scratch, (table, wanted, schema), through).await;
     }

@@ -21,7 +21,6 @@ fn the_first_administrator_is_made_at_a_node_and_once() {
         "there are accounts already: ask chen, or reset a password on a node's machine"
     );
     let chen = office.sign_in("chen").unwrap();
-    office.access.upgrade();
     let caller = office.caller(&chen).unwrap();
     assert!(Right::ALL.iter().all(|right| caller.may(*right).is_ok()));
 }
@@ -61,7 +60,7 @@ fn only_who_administers_changes_accounts() {
     let refused = office.refusal(AccessStep::SetAccount(wang.by.clone(), new()));
     assert_eq!(
         refused,
-        "wang may not administer accounts and roles: that takes one of the roles owner, security"
+        "wang may not administer accounts and roles: that takes one of the roles owner, security (the right administer)"
     );
     let refused = office.refusal(AccessStep::SetAccount(By::word("chen", None), new()));
     assert_eq!(refused, "chen has not signed in");

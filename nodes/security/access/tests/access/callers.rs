@@ -53,7 +53,7 @@ fn a_role_holds_until_its_day() {
     assert_eq!(
         caller.may(Right::SeePeople).unwrap_err().to_string(),
         "wang may not see residents: that takes one of the roles caseworker, doctor, duty_manager, duty_officer, \
-         owner, subsidy_officer"
+         owner, privacy_officer, subsidy_officer, supervisor, technician (the right see_people)"
     );
     assert!(!caller.sees_region("110105001001") && caller.class == Class::Open && !caller.free_sql);
 }

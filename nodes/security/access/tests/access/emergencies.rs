@@ -132,10 +132,11 @@ fn a_lost_second_factor_shuts_nobody_out_for_good() {
     office.step(AccessStep::Reset(By::folder("root@node-2"), "chen".to_owned(), phc())).unwrap();
     let chen = office.sign_in("chen").unwrap();
     office.step(AccessStep::SetPassword(chen.by, "chen".to_owned(), phc())).unwrap();
-    assert!(office.sign_in("chen").is_err(), "elsewhere it takes both");
-    let chen = home(&mut office).unwrap();
-    office.set(&chen, Settings::default()).unwrap();
-    assert!(office.sign_in("chen").is_ok());
+    let elsewhere = office.sign_in("chen").unwrap();
+    assert!(office.set(&elsewhere, Settings::default()).is_err(), "it is good only for enrolling");
+    crate::totp::enrol(&mut office, &elsewhere);
+    assert!(office.sign_in("chen").is_err(), "it takes both again");
+    assert!(office.access.has_totp("chen"));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use access::{Access, Grant, Right};
 
 #[test]
 fn a_stored_role_ends_on_the_day_that_was_typed() {
-    let (mut office, chen) = Office::new();
+    let (mut office, chen) = Office::before_upgrade().with_owner();
     let ends_us = Some(20_261_202 * DAY_US - 8 * HOUR_US);
     let stored = Grant { ends_us, ..role("caseworker", "all") };
     assert!(stored.to_string().ends_with("+57443-04-15T16:00:00Z"), "{stored}");
@@ -22,7 +22,7 @@ fn a_stored_role_ends_on_the_day_that_was_typed() {
 
 #[test]
 fn only_departments_from_before_the_upgrade_keep_every_feed() {
-    let (mut office, chen) = Office::new();
+    let (mut office, chen) = Office::before_upgrade().with_owner();
     let sends = |office: &Office, who: &Bearer, feed: &str| {
         office.caller(who).unwrap().may_send_feed(feed, "")
     };

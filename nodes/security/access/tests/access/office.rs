@@ -62,17 +62,28 @@ pub(crate) fn program(name: &str, grants: &[Grant]) -> Wanted {
 
 impl Office {
     pub(crate) fn empty() -> Self {
+        let mut office = Self::before_upgrade();
+        office.access.upgrade();
+        office.access.add_editable_roles();
+        office
+    }
+
+    /// With the roles and rules from before level 10.
+    pub(crate) fn before_upgrade() -> Self {
         let at = At { index: 1, term: 1, time_us: 1_800_000_000_000_000 };
         Self { access: Access::default(), changes: Changes::default(), at, shown: 0 }
     }
 
     /// With chen as its owner, who has signed in.
     pub(crate) fn new() -> (Self, Bearer) {
-        let mut office = Self::empty();
+        Self::empty().with_owner()
+    }
+
+    pub(crate) fn with_owner(mut self) -> (Self, Bearer) {
         let by = By::folder("root@node-1");
-        office.step(AccessStep::Found(by, "chen".to_owned(), "陈主任".to_owned(), phc())).unwrap();
-        let chen = office.sign_in("chen").unwrap();
-        (office, chen)
+        self.step(AccessStep::Found(by, "chen".to_owned(), "陈主任".to_owned(), phc())).unwrap();
+        let chen = self.sign_in("chen").unwrap();
+        (self, chen)
     }
 
     pub(crate) fn pass(&mut self, us: i64) {

@@ -78,7 +78,7 @@ fn steps_keep_their_places_and_their_bytes() {
 
 #[test]
 fn the_room_keeps_its_bytes() {
-    let (mut office, chen) = Office::new();
+    let (mut office, chen) = Office::before_upgrade().with_owner();
     let wang = office.person(&chen, "wang", &[role("caseworker", "110105001")]);
     let crm = AccessStep::SetAccount(
         chen.by.clone(),

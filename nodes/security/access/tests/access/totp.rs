@@ -6,7 +6,7 @@ use schema::Refusal;
 
 const SECRET: TotpSecret = TotpSecret([7; 20]);
 
-fn enrol(office: &mut Office, who: &Bearer) {
+pub(crate) fn enrol(office: &mut Office, who: &Bearer) {
     office.step(AccessStep::EnrolTotp(who.by.clone(), SECRET)).unwrap();
     let confirm = AccessStep::ConfirmTotp(who.by.clone(), SECRET.code_at(office.at.time_us));
     assert_eq!(office.step(confirm), Ok(Stepped::Done));
@@ -14,7 +14,6 @@ fn enrol(office: &mut Office, who: &Bearer) {
 
 fn enrolled() -> (Office, Bearer) {
     let (mut office, chen) = Office::new();
-    office.access.upgrade();
     enrol(&mut office, &chen);
     office.pass(5 * MINUTE_US);
     (office, chen)

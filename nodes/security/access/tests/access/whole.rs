@@ -83,6 +83,32 @@ impl Model {
         })
     }
 
+    /// Whether an administrator may give these roles to somebody who then has `all`.
+    fn may_grant(
+        &self,
+        office: &Office,
+        [actor, to]: [usize; 2],
+        roles: &[&str],
+        all: &[&str],
+    ) -> bool {
+        let role = |name: &str| office.access.roles().get(name).unwrap();
+        let holds = |person: &Person, name: &str| {
+            person.roles.iter().map(|own| (role(own), role(name))).any(|(own, other)| {
+                other.rights.without(own.rights).is_empty()
+                    && other.class <= own.class
+                    && (own.free_sql || !other.free_sql)
+            })
+        };
+        roles.iter().all(|name| {
+            let mut administrators =
+                self.people.iter().filter(|it| it.roles.iter().any(Self::administers));
+            let is_staffing = role(name).class < schema::Class::Sensitive
+                || !administrators.any(|it| holds(it, name));
+            holds(&self.people[actor], name)
+                || (is_staffing && to != actor && !all.iter().any(Self::administers))
+        })
+    }
+
     fn end_sign_ins(&mut self, of: usize, with_tokens: bool) {
         for shown in self.shown.iter_mut().filter(|shown| shown.of == of) {
             shown.is_removed |= with_tokens || shown.limits.is_none();
@@ -152,6 +178,22 @@ impl Run {
         self.model.shown[self.dice.below(self.model.shown.len())].clone()
     }
 
+    /// The roles of somebody who becomes an administrator all count as new.
+    fn may_set_roles(&self, [actor, to]: [usize; 2], roles: &[&'static str]) -> bool {
+        let before = &self.model.people[to].roles;
+        let is_promoted =
+            roles.iter().any(Model::administers) && !before.iter().any(Model::administers);
+        let added: Vec<&str> =
+            roles.iter().copied().filter(|it| is_promoted || !before.contains(it)).collect();
+        self.model.may_grant(&self.office, [actor, to], &added, roles)
+    }
+
+    /// Whoever sets a password can sign in with it.
+    fn may_set_password(&self, [actor, of]: [usize; 2]) -> bool {
+        let roles = &self.model.people[of].roles;
+        self.model.may_grant(&self.office, [actor, of], roles, roles)
+    }
+
     /// One step, and whether the model takes it.
     fn step(&mut self) -> (AccessStep, bool) {
         let (actor, of) = (self.actor(), self.dice.below(NAMES.len()));
@@ -168,6 +210,7 @@ impl Run {
                     (0..count).map(|at| ROLES[(first + at) % ROLES.len()]).collect();
                 let grants: Vec<_> = roles.iter().map(|name| role(name, "all")).collect();
                 let is_taken = administers
+                    && self.may_set_roles([actor.of, of], &roles)
                     && !self.model.people[of].is_gone
                     && self.model.try_on(of, |person| {
                         (person.is_there, person.roles) = (true, roles);
@@ -179,7 +222,7 @@ impl Run {
                 let may = if is_own {
                     self.model.is_alive(&actor) && actor.limits.is_none()
                 } else {
-                    administers && is_there
+                    administers && is_there && self.may_set_password([actor.of, of])
                 };
                 if may {
                     let password = if is_own { Password::Own } else { Password::Temporary };

@@ -161,7 +161,9 @@ fn what_the_provider_did_not_sign_is_nothing() {
     let forged = BASE64.encode(claims().to_string().replace("Wang", "Chen"));
     assert_eq!(check(&format!("{head}.{forged}.{signature}")), Refused::Signature);
     assert_eq!(check(&format!("{signed}.")), Refused::Signature);
-    for name in ["none", "HS256", "RS512"] {
+    let unsigned = check(&issuer.sign(&json!({ "alg": "none", "kid": "k1" }), &claims()));
+    assert!(matches!(&unsigned, Refused::Form(why) if why.contains("`none`")), "{unsigned}");
+    for name in ["HS256", "RS512"] {
         let token = issuer.sign(&json!({ "alg": name, "kid": "k1" }), &claims());
         assert_eq!(check(&token), Refused::Algorithm(name.to_owned()));
     }
@@ -185,19 +187,21 @@ fn the_examples_of_rfc_7515_are_signed_well() {
     let rsa = json!({ "kty": "RSA", "e": "AQAB", "n": "ofgWCuLjybRlzo0tZWJjNiuSfb4p4fAkd_wWJcyQoTbji9k0l8W26mPddxHmfHQp-Vaw-4qPCJrcS2mJPMEzP1Pt0Bm4d4QlL-yRT-SFd2lZS-pCgNMsD1W_YpRPEwOWvG6b32690r2jZ47soMZo9wGzjb_7OMg0LOL-bSf63kpaSHSXndS5z5rexMdbBYUsLA9e-KXBdQOS-UTo7WTBEMa2R2CapHg665xsmtdVMTBQY4uDZlxvb3qCo5ZwKh9kG4LT6_I5IhlJH7aGhyxXFvUK-DWNmoudF8NAco9_h9iaGNj8q2ethFkMLs91kzk2PAcDTW9gb54h4FRWyuXpoQ" });
     let ec = json!({ "kty": "EC", "crv": "P-256", "x": "f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU", "y": "x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0" });
     let mut signed = rsa.clone();
-    signed["n"] =
-        json!(BASE64.encode([vec![0], decode(rsa["n"].as_str().unwrap()).unwrap()].concat()));
+    signed["n"] = json!(
+        BASE64.encode([vec![0], BASE64.decode(rsa["n"].as_str().unwrap()).unwrap()].concat())
+    );
     let with_sign_byte = Keys::read(&json!({ "keys": [signed, ec] }).to_string()).unwrap();
     let keys = Keys::read(&json!({ "keys": [rsa, ec] }).to_string()).unwrap();
-    assert_eq!(keys, with_sign_byte);
     let claims = "eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ";
     let by_rsa = "cC4hiUPoj9Eetdgtv3hF80EGrhuB__dzERat0XF9g2VtQgr9PJbu3XOiZj5RZmh7AAuHIm4Bh-0Qc_lF5YKt_O8W2Fp5jujGbds9uJdbF9CUAr7t1dnZcAcQjbKBYNX4BAynRFdiuB--f_nZLgrnbyTyWzO75vRK5h6xBArLIARNPvkSjtQBMHlb1L07Qe7K0GarZRmB_eSN9383LcOLn6_dO--xi12jzDwusC-eOkHWEsqtFZESc6BfI7noOPqvhJ1phCnvWh6IeYI2w9QOYEUipUTI8np6LbgGY9Fs98rqVt5AXLIhWkWywlVmtVrBp0igcN_IoypGlUPQGe77Rw";
     let by_ec =
         "DtEhU3ljbEg8L38VWAfUAqOyKAM6-Xx-F4GawxaepmXFCgfTjDxw5djxLa8ISlSApmWQxfKTUJqPP3-Kg6NU1Q";
     for (header, signature) in [("eyJhbGciOiJSUzI1NiJ9", by_rsa), ("eyJhbGciOiJFUzI1NiJ9", by_ec)] {
         let token = format!("{header}.{claims}.{signature}");
-        let refused = verify(&token, &keys, &provider(), "", NOW_S, None).unwrap_err();
-        assert!(matches!(refused, Refused::Differs { claim: "iss", .. }), "{refused}");
+        for keys in [&keys, &with_sign_byte] {
+            let refused = verify(&token, keys, &provider(), "", NOW_S, None).unwrap_err();
+            assert!(matches!(refused, Refused::Differs { claim: "iss", .. }), "{refused}");
+        }
     }
 }
 

@@ -157,13 +157,13 @@ def caseworker(hearth):
 
 @job(EAST)
 def subsidy_officer(hearth):
-    hearth("claim", "do", "grant", "a-1", "--why", "已核对")
+    hearth("claim", "do", "grant", "a-1", "--reason", "已核对")
     assert "100元" in hearth("claim", "letter", "a-1/1")
 
 
 @job()
 def cashier(hearth):
-    hearth("payout", "fund", "old_age", "--year", MONTH[:4], "--to", 5_000, "--why", "annual budget")
+    hearth("payout", "fund", "old_age", "--year", MONTH[:4], "--to", 5_000, "--reason", "annual budget")
     hearth("payout", "draft", "b-1", "--month", MONTH)
     hearth.colleague()("payout", "do", "approve", "b-1")
     for step in ("seal", "send"):

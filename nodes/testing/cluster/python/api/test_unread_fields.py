@@ -27,7 +27,7 @@ def test_a_field_is_honoured_refused_or_warned_of(api, tmp_path):
     assert step(api, "draft", "b", month=NOW).batch.lines == 2
 
     def withdraw(*words):
-        return office.run("payout", "one", "withdraw", "r00", "--batch", "b", "--why", "disputed", *words).stderr
+        return office.run("payout", "one", "withdraw", "r00", "--batch", "b", "--reason", "disputed", *words).stderr
 
     def policies():
         return [it.policy_id for part in api("Subsidies/ReviewBatch", batch_id="b") for it in part.lines]
@@ -37,10 +37,10 @@ def test_a_field_is_honoured_refused_or_warned_of(api, tmp_path):
     refused("cancel takes no resident", step, api, "cancel", "b", resident="r00")
     refused("release takes no month", step, api, "release", resident="r00", policy_id="heating", month="2099-01")
     for action in ("resume", "annul", "recalculate"):
-        ended = office.run("claim", "do", action, "heating", "--month", "2099-01", "--why", "later")
+        ended = office.run("claim", "do", action, "heating", "--month", "2099-01", "--reason", "later")
         assert ended.returncode and f"{action} takes no --month" in ended.stderr
-    assert "needs a month" in office.run("claim", "do", "stop", "heating", "--why", "moved").stderr
-    assert "no recovery" in office.run("payout", "recover", "drop", "r1", "--why", "wrong").stderr
+    assert "needs a month" in office.run("claim", "do", "stop", "heating", "--reason", "moved").stderr
+    assert "no recovery" in office.run("payout", "recover", "drop", "r1", "--reason", "wrong").stderr
     assert "ignores --reviewer" in office.run("score", "fall_risk", "r00", "--reviewer", "wang").stderr
     assert "takes no --yuan" in office.run("payout", "recover", "drop", "r1", "--yuan", "5").stderr
     assert "--by is ignored: you are signed in as" in withdraw("--policy", "heatng", "--by", "wang")

@@ -307,7 +307,10 @@ def test_upgrade_and_back(tmp_path, report):
         pytest.skip("no released program to upgrade from: `make older` builds one")
     wait, finish = blocks(UPGRADE, "Upgrade a cluster")[1:]
     with Services(tmp_path) as site:
-        site.found_as_released(older)
+        for node in NODES:
+            site.install(node, older)
+        site.found()
+        site.join(2, 3)
         (site.root(1) / "ca.pem").write_text(site.at(1).authority)
         with Gateway(site) as gateway:
             for program in (HEARTH, older, HEARTH):

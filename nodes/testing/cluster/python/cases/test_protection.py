@@ -5,6 +5,7 @@ import os
 import pty
 import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 import pytest
@@ -13,6 +14,9 @@ from conftest import COMMAND_WITHIN_S, HEARTH, Dev, hearth
 from launcher import until
 from node import Node
 from secure_cluster import secure_cluster, token_of
+
+from hearth import connect
+from hearth.refusals import WouldUncoverError
 
 COLD = {"alert": "cold_home", "severity": "minor", "level": 1, "kind": "temperature", "threshold": 10, "below": True,
         "count": 3, "within_s": 3600}
@@ -172,7 +176,7 @@ def test_an_acknowledgement_names_its_danger_and_lapses(site, api, rules):
     assert warned_of(site) == {"sos"}
 
 
-def test_a_safety_model_is_not_stopped_in_silence(site, api):
+def test_a_safety_model_is_not_stopped_in_silence(site, api, zoo):
     falls = {("fall", "model"): ["fall_detect"]}
     active = next(it for it in api("Models/List", name="fall_detect").models if it.state == "active")
     for step in ({"action": "kill"}, {"action": "retire", "version": active.version}):
@@ -183,6 +187,9 @@ def test_a_safety_model_is_not_stopped_in_silence(site, api):
         with pytest.raises(grpc.RpcError, match="hearth-accept-uncovered"):
             api(f"{service}/RepositoryModelUnload", model_name="fall_detect")
     assert site.run("model", "kill", "fall_detect").returncode == 3 and not warned_of(site)
+    client = connect(site.cluster.grpc, token=token_of(site.owner), ca=site.authority)
+    with client, pytest.raises(WouldUncoverError, match="fall: no model"):
+        client.model("fall_detect", active.version).retire()
     assert not api("Models/Change", name="fall_risk", action="kill").uncovered, "its case is minor"
     assert "fall: no model" in site.run("model", "kill", "fall_detect", "--yes").stderr
     assert warned_of(site) == {"fall"}
@@ -190,7 +197,10 @@ def test_a_safety_model_is_not_stopped_in_silence(site, api):
     _, headers = api.http(unload, {}, {"hearth-accept-uncovered": "true"}, model="fall_detect")
     assert "fall: no model" in headers["hearth-warning"] and warned_of(site) == {"fall"}
     api("Models/Change", name="fall_detect", action="revive")
-    assert not api("Models/Change", name="fall_detect", action="rollback").uncovered, "the older one alerts too"
+    site.done("model", "push", zoo / "fall_detect", login=site.person("author", "data_scientist"))
+    site.done("model", "approve", "fall_detect", 1)
+    site.done("model", "activate", "fall_detect", 1, "--force", "--reason", "to roll back from")
+    assert not api("Models/Change", name="fall_detect", action="rollback").uncovered, "the other one alerts too"
 
 
 def test_a_source_takes_the_dangers_of_its_mapping_with_it(site, api):
@@ -234,6 +244,17 @@ def test_a_channel_is_lost_only_for_those_whom_no_other_reaches(site, api):
     assert warned_of(site) == {"notices"}
     assert not set_up("all")
     until(lambda: not warned_of(site), "another channel has taken over", 30)
+
+
+def test_of_two_changes_at_once_that_are_harmless_alone_one_is_refused(tmp_path):
+    with secure_cluster(tmp_path, flags=("--bare",)) as site, ThreadPoolExecutor() as pool:
+        api, settings = Api(site), json.dumps({"robot": {"service": "wecom", "url_file": "url"}})
+        for name in "ab":
+            api("Cluster/SetChannel", name=name, settings=settings,
+                secrets={"url": f"https://{site.cluster.http[0]}/robot"})
+        removals = [pool.submit(api, "Cluster/SetChannel", name=name) for name in "ab"]
+        [refusal] = [it.exception() for it in removals if it.exception()]
+        assert "no channel reaches" in str(refusal)
 
 
 def test_an_undo_that_takes_alarm_devices_away_needs_a_yes(site, api, tmp_path):

@@ -125,7 +125,7 @@ def test_a_claim_reads_like_a_row_of_subsidy(secure, people, sam):
     *filed, fen = values(secure, sam, "filed", "near")
     assert filed == [1, 1, 0] and fen > 0
     assert values(secure, sam, "filed", "far") is None
-    secure.done("claim", "do", "grant", "near", "--by", "owner", "--why", "checked")
+    secure.done("claim", "do", "grant", "near", "--by", "owner", "--reason", "checked")
     assert values(secure, sam, "filed", "near") == [0, 1, 0, fen]
     listed = "SELECT DISTINCT entity_key FROM feature_current WHERE entity_key IN ('near', 'far')"
     assert secure.sql(listed, sam) == [{"entity_key": "near"}]

@@ -60,14 +60,14 @@ def test_a_superseded_version_answers_its_first_call_and_is_loaded_once(node, zo
     assert loaded(node).count(("fall_risk", "2")) == 1
 
 
-def test_a_rollback_answers_at_once_or_is_loaded_unasked(node, zoo):
-    for model in ("activity", "fall_risk"):
-        done(hearth("model", "rollback", model, "--actor", "wang", address=node.grpc))
-    assert scores_as_trained(node, zoo, "fall_risk", "fall_risk")
-    until(lambda: ("activity", "1") in loaded(node), "the version that serves is loaded")
-
-
 def test_a_file_that_was_damaged_before_its_load_fails_no_call(node, zoo):
     [file] = node.config.parent.rglob("models/subsidy_triage/2/model.onnx")
     file.write_bytes(b"damaged")
     assert scores_as_trained(node, zoo, "subsidy_triage", "subsidy_triage", "2")
+
+
+def test_a_rollback_is_loaded_unasked_or_answers_at_once(node, zoo):
+    done(hearth("model", "rollback", "fall_risk", "--actor", "wang", address=node.grpc))
+    until(lambda: ("fall_risk", "3") in loaded(node), "the version that serves is loaded")
+    done(hearth("model", "rollback", "subsidy_triage", "--actor", "wang", address=node.grpc))
+    assert scores_as_trained(node, zoo, "subsidy_triage", "subsidy_triage")

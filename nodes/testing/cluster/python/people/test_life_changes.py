@@ -292,7 +292,7 @@ def test_a_correction_and_a_refuted_death_outlast_unchanged_lists(office):
     office.roster([she])
     death = ("火化名单", ("姓名", "身份证号", "死亡日期"), [(she.name, she.number, "2025-03-01")])
     office.send(*death)
-    office.api.secure.done("person", "reinstate", she.key, "--why", "seen at home")
+    office.api.secure.done("person", "reinstate", she.key, "--reason", "seen at home")
     office.api("People/Correct", resident_key=she.key, values={"resident.living": "with_children"}, reason="seen")
     assert "stays in force" in office.send(*death)
     assert "resident.living" in office.roster([she])

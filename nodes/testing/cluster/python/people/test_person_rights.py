@@ -62,7 +62,7 @@ def test_an_erased_person_is_left_only_where_the_receipt_says(office, tmp_path):
     own, neighbours = call(office, "d00"), call(office, "d01")
     office.done("alert", "act", own, "ack", "--note", MARK)
     office.done("alert", "act", neighbours, "ack", "--note", f"r00 {MARK}")
-    office.done("alert", "silence", "dwelling", "w00", "--minutes", 5, "--why", MARK)
+    office.done("alert", "silence", "dwelling", "w00", "--minutes", 5, "--reason", MARK)
     for key in ("r01", "r00", "r01"):
         office.done("score", "fall_risk", key, "--record")
     api("Subsidies/StepClaim", action="open", claim_id="c0", resident="r00", policy_id="old_age")

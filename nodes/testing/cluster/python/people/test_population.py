@@ -98,7 +98,7 @@ def test_a_funeral_stops_the_payment_and_leaves_a_widow_until_it_is_withdrawn(ap
     died = str(TODAY - dt.timedelta(70))
     feed(api, "death_case", {"case_id": "c", "resident_key": "he", "died": died})
     assert entitled() == {"she old_age", "she alone", "mother old_age"}
-    api.secure.done("payout", "fund", "old_age", "--year", TODAY.year, "--to", 5000, "--why", "budget")
+    api.secure.done("payout", "fund", "old_age", "--year", TODAY.year, "--to", 5000, "--reason", "budget")
     api.secure.done("payout", "draft", "b-1", "--month", f"{TODAY:%Y-%m}")
     assert api.secure.sql("SELECT DISTINCT lines FROM payout_batch WHERE lines > 0") == [{"lines": 1}]
     assert officer("People/GetPortrait", resident_key="he").died == died

@@ -10,8 +10,12 @@ import time
 
 import pytest
 from conftest import REPOSITORY, connect, free_base_port, hearth
+from datafusion import SessionContext
+from lakes import Nodes, late
+from launcher import until
 from node import Node
 from plain_http import lines, post
+from pyarrow import parquet
 from released_data import START, check_tables, moved, stored_nodes, unpacked, with_addresses
 from shim import DAY_S, shifted_clock
 
@@ -100,6 +104,15 @@ def test_scores_are_as_they_were(opened):
             assert {name: found[name] for name in was} == was, said
 
 
+def test_nodes_that_start_together_take_what_version_1_1_takes(opened):
+    nodes, answers = opened
+    alarm = {"event_id": "1", "device_id": "together-1", "kind": "gas.alarm", "value": 0, "source": "together",
+             "event_time_us": int(answers["start_s"] * 1e6)}
+    status, answer = post(nodes[1].http, lines(alarm), "application/x-ndjson")
+    assert (status, answer["accepted"]) == (200, 1), answer
+    until(lambda: nodes[1].status()["can_finish_upgrade"], "the rest of the upgrade waits for the operator", 30)
+
+
 def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
     nodes, _ = opened
     if not nodes[0].config.name.startswith("new-"):
@@ -134,7 +147,7 @@ def test_a_batch_that_was_sent_keeps_its_file_and_is_not_paid_again(opened, tmp_
     for batch in batches:
         done("cluster", "finish-upgrade")
         if nodes[0].config.name.startswith("new-"):
-            done("payout", "confirm-restore", "--why", "asked the bank", "--by", "li")
+            done("payout", "confirm-restore", "--reason", "asked the bank", "--by", "li")
         name, answer = batch["batch"], tmp_path / "answer.csv"
         titles, *rows = sent = done("payout", "file", name).splitlines()
         assert hashlib.sha256("\r\n".join([*sent, ""]).encode()).hexdigest() == batch["sha256"]
@@ -145,3 +158,20 @@ def test_a_batch_that_was_sent_keeps_its_file_and_is_not_paid_again(opened, tmp_
         assert done("payout", "file", name).splitlines() == sent
         again = hearth("payout", "draft", "again", "--month", batch["month"], "--by", "li", address=addresses)
         assert "nothing is due" in again.stderr
+
+
+@pytest.mark.parametrize("opened", [(REPOSITORY / "nodes/testing/released/5e8836c", restored_nodes)], indirect=True)
+def test_lake_files_with_and_without_a_time_zone_read_together(opened, tmp_path):
+    cluster = Nodes(opened[0])
+    late(cluster, tmp_path, "late")
+    assert cluster.run("lake", "seal").returncode == 0
+    until(lambda: cluster.files(0) == cluster.files(1) == cluster.files(2), "all made the files", 60)
+    files = [cluster.lake() / file for file in cluster.files()]
+    assert {parquet.read_schema(file).field("ts").type.tz for file in files} == {None, "UTC"}
+    page = (REPOSITORY / "docs/how-to/use-the-lake.md").read_text("utf-8")
+    [create] = re.findall(r"CREATE EXTERNAL TABLE[^`]+", page)
+    engine = SessionContext()
+    engine.sql(create.replace("'lake/", f"'{cluster.lake()}/"))
+    times = sorted(row["ts"] for row in engine.sql("SELECT ts FROM sensor_event").to_pylist())
+    assert len(times) == sum(parquet.read_metadata(file).num_rows for file in files)
+    assert [(it,) for it in times] == cluster.rows(f"SELECT ts FROM sensor_event WHERE ts <= '{times[-1]}' ORDER BY 1")

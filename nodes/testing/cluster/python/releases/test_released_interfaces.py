@@ -1,4 +1,4 @@
-"""Every command, option, column, metric, key, route, report and protocol field of a release is still offered."""
+"""Every command, option, column, metric, key, route, report and protocol field of version 1.1 is still offered."""
 
 import gzip
 import json
@@ -10,12 +10,12 @@ from conftest import REPOSITORY, Dev, hearth
 
 pytestmark = pytest.mark.always
 
-RELEASED = {file.parent.name: set(gzip.decompress(file.read_bytes()).decode().splitlines())
-            for file in REPOSITORY.glob("nodes/testing/released/*/interfaces.txt.gz")}
+LISTED = REPOSITORY / "nodes/testing/released/0eb85b17/interfaces.txt.gz"
+RELEASED = set(gzip.decompress(LISTED.read_bytes()).decode().splitlines())
 
 
 def released(kind):
-    return {line.removeprefix(f"{kind} ") for lines in RELEASED.values() for line in lines if line.startswith(kind)}
+    return {line.removeprefix(f"{kind} ") for line in RELEASED if line.startswith(kind)}
 
 
 def protocol(folder):
@@ -33,10 +33,7 @@ def commands():
         if f"hearth {command}" in text:
             yield f"command {command}"
             shown = re.findall(r"^ +(?:-\w, )?(--[a-z-]+)", text, re.M)
-            # An unknown option before --help is an error, and a hidden alias is not.
-            others = {it.split()[-1] for it in released("command") if it.startswith(f"{command} --")} - set(shown)
-            hidden = [it for it in others if hearth(*command.split(), f"{it}=x", "--help").returncode == 0]
-            yield from (f"command {command} {it}" for it in [*shown, *hidden])
+            yield from (f"command {command} {it}" for it in shown)
 
 
 def keys(file):
@@ -68,5 +65,4 @@ def test_nothing_that_was_released_is_missing(tmp_path):
     finally:
         dev.stop()
     offered.update(commands(), keys(tmp_path / "node1/node.toml"), protocol(REPOSITORY / "nodes/api/proto"))
-    assert RELEASED.keys() == {it.parent.name for it in REPOSITORY.glob("nodes/testing/released/*/answers.json")}
-    assert [f"{name}: {line}" for name, lines in RELEASED.items() for line in sorted(lines - offered)] == []
+    assert sorted(RELEASED - offered) == []

@@ -1,4 +1,4 @@
-"""Three nodes of an older program become nodes of this one while events and calls go on, and one is taken back.
+"""Three nodes of version 1.1 become nodes of this one while events and calls go on, and one is taken back.
 
 The older program is `HEARTH_OLDER`, or whatever `make older` has built."""
 

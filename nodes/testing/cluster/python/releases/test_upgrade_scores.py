@@ -1,5 +1,4 @@
-"""The cluster goes on scoring under load while all nodes are upgraded, taken back and upgraded again. What an older
-node could not read waits until the upgrade is finished."""
+"""The cluster goes on scoring under load while all nodes are upgraded, taken back and upgraded again."""
 
 import re
 
@@ -8,12 +7,8 @@ import pytest
 from command_results import done
 from conftest import HEARTH, hearth
 from launcher import until
-from upgrades import EARLY, SETTLED_WITHIN_S, Caller, Readings, founded, sql
+from upgrades import NONE_HERE, OLDER, SETTLED_WITHIN_S, Caller, Readings, founded, sql
 
-TEXT_VIEW = """name = "marital"
-entity = "resident"
-version = 1
-feature = [{ name = "marital", column = "resident.marital", transform = "text" }]"""
 # A model whose score changes with every event: one that stays the same is not stored again.
 HEAD = 'name = "moves"\nentity = "resident"\n'
 VIEW = HEAD + 'version = 1\nfeature = [{ name = "n", kind = "motion", aggregate = "count", window = "1d" }]'
@@ -51,10 +46,8 @@ def check_scoring(cluster, table="risk_score"):
     cluster.agree()
 
 
-@pytest.mark.parametrize("older", EARLY, ids=lambda path: path.parent.name if path else "none")
-def test_scores_go_on_through_an_upgrade_and_back(tmp_path, older, fixtures):
-    (tmp_path / "view.toml").write_text(TEXT_VIEW, encoding="utf-8")
-    new_things = [("view", "push", tmp_path / "view.toml"), ("model", "push", fixtures / "picture.onnx")]
+@pytest.mark.parametrize("older", OLDER or [NONE_HERE], ids=["1.1"])
+def test_scores_go_on_through_an_upgrade_and_back(tmp_path, older):
     with founded(tmp_path / "nodes", older, lambda run: prepare(run, tmp_path), "--bare") as cluster:
         first = cluster.leader()
         others = [node for node in cluster.nodes if node is not first]
@@ -73,8 +66,6 @@ def test_scores_go_on_through_an_upgrade_and_back(tmp_path, older, fixtures):
         check_scoring(cluster)
 
         replace([first], HEARTH)
-        for words in new_things:
-            assert "the cluster is being upgraded" in hearth(*words, address=first.grpc).stderr
         for node in cluster.nodes:
             done(hearth("cluster", "snapshot", address=node.grpc))
         replace(cluster.nodes, older)
@@ -83,8 +74,6 @@ def test_scores_go_on_through_an_upgrade_and_back(tmp_path, older, fixtures):
         replace(cluster.nodes, HEARTH)
         until(lambda: hearth("cluster", "finish-upgrade", address=first.grpc).returncode == 0,
               "the upgrade is finished", SETTLED_WITHIN_S)
-        for words in new_things:
-            done(hearth(*words, address=first.grpc))
         check_scoring(cluster, "score")
         check_scoring(cluster)
         load.end()

@@ -139,8 +139,8 @@ def test_the_fast_track_takes_nobody_back_in_the_queue(office, scientist):
     assert list(listed("waiting")) == list(queue) and not listed("fast_track")
     office.done("model", "revive", "subsidy_approval")
 
-    office.done("claim", "do", "grant", "a-entitled", "--by", "li", "--why", "已核对", login=clerk)
-    office.done("claim", "do", "refuse", "a-young", "--by", "li", "--why", "年龄不符", login=clerk)
+    office.done("claim", "do", "grant", "a-entitled", "--by", "li", "--reason", "已核对", login=clerk)
+    office.done("claim", "do", "refuse", "a-young", "--by", "li", "--reason", "年龄不符", login=clerk)
     decided = f"""SELECT label, conditions_met FROM features_at('subsidy_approval',
                   (FROM ({hearth.train.subsidy_approval.DECIDED}) WHERE entity LIKE 'a-%')) ORDER BY entity"""
     until(lambda: len(office.sql(decided, scientist)) == 2, "decisions are recorded", WITHIN_S)

@@ -79,7 +79,9 @@ def test_too_little_is_unknown_on_every_path(site, model, key, tmp_path):
     assert [(it["band"], float(it["coverage"])) for it in answers] == expected
 
 
-def test_a_released_version_keeps_its_band(site):
+def test_a_released_version_keeps_its_band(site, zoo):
+    site.done("model", "push", zoo / "subsidy_approval", login=site.person("author", "data_scientist"))
+    site.done("model", "approve", "subsidy_approval", 1)
     old = ask(site, "score", "subsidy_approval", "g", "--version", 1)
     assert (old["band"], old["coverage"]) == ("fast_track", 1 / 6)
 

@@ -96,7 +96,7 @@ def test_a_paper_form_goes_through_every_step_and_is_paid_from_its_own_day(offic
     with refused("PERMISSION_DENIED"):
         step(clerk, "dismiss", "s1")
     assert "初审" in step(li, "sustain", "s1").waits_for
-    cli(clerk, "do", "初审", "s1", "--day", ago(8), "--why", "已核对")
+    cli(clerk, "do", "初审", "s1", "--day", ago(8), "--reason", "已核对")
     for action in ("visit", "post"):
         step(clerk, action, "s1", day=ago(8))
     assert step(li, "grant", "s1").state == "waiting"
@@ -173,7 +173,7 @@ def test_everybody_entitled_is_granted_once_and_a_household_as_one(office):
     office.api.load(subsidy=[{"grant_id": "g", "resident_key": "r03", "policy_id": "homes", "state": "paid"}])
     for action in ("open", "grant", "stop"):
         step(li, action, "fraud", resident="r02", policy_id="homes", month=NOW)
-    words = ("grant-all", "--policy", "homes", "--why", "免申即享")
+    words = ("grant-all", "--policy", "homes", "--reason", "免申即享")
     planned = cli(li, *words, "--dry-run")
     assert not listed(li, "granted", "homes")
     assert cli(li, *words) == planned
@@ -205,7 +205,7 @@ def test_recipients_are_taken_over_without_paying_a_month_twice(office, tmp_path
 """, "gb18030")
 
     def take_over(who):
-        rows = cli(who, "take-over", table, "--policy", "former", "--month", NEXT, "--why", "系统切换")
+        rows = cli(who, "take-over", table, "--policy", "former", "--month", NEXT, "--reason", "系统切换")
         return [row["outcome"] for row in rows]
 
     assert take_over(office.li) == ["granted", "proposed", "skipped", "skipped", "skipped"]

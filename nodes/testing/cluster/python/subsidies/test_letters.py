@@ -141,7 +141,7 @@ def test_the_report_counts_what_was_paid_and_the_family_is_asked_to_repay(office
 
 
 def test_a_household_counts_once_in_forecasts_and_statements(office):
-    office.done("payout", "fund", "dibao", "--year", NOW.year, "--to", 20_000, "--why", "年度预算")
+    office.done("payout", "fund", "dibao", "--year", NOW.year, "--to", 20_000, "--reason", "年度预算")
     office.wait_recorded()
     report = office.api.http("GET /v1/reports/{id}?format=csv&policy=dibao", id="subsidy-budget")[0]
     assert "最低生活保障金,1,0,1199.50,12,14394.00,14394.00,14394.00,20000.00,5606.00" in report

@@ -69,7 +69,7 @@ def test_grants_a_raise_and_returns_are_paid_once_although_leaders_die(tmp_path)
     received = Counter()
     with restarted(secure, "") as nodes:
         enact(TEXT)
-        killed_during("claim", "grant-all", "--policy", "old_age", "--why", "免申即享")
+        killed_during("claim", "grant-all", "--policy", "old_age", "--reason", "免申即享")
         pay("b1", calmly, returned=40)
         enact(TEXT.replace("100元", "120.01元"))
         pay("b2", killed_during, returned=0)

@@ -1,4 +1,4 @@
-"""A cluster founded by an older program, and callers that go on during its upgrade."""
+"""A cluster founded by version 1.1, and callers that go on during its upgrade."""
 
 import itertools
 import json
@@ -17,13 +17,10 @@ from launcher import until
 from node import Node
 from plain_http import call, lines, post
 
-OLDER = [Path(os.environ["HEARTH_OLDER"])] if "HEARTH_OLDER" in os.environ else sorted(
-    (REPOSITORY / ".native/older").glob("*/hearth"))
+OLDER = [Path(os.environ["HEARTH_OLDER"])] if "HEARTH_OLDER" in os.environ else list(
+    REPOSITORY.glob(".native/older/0eb85b17/hearth"))
 NONE_HERE = pytest.param(None, marks=pytest.mark.skip(
     reason="no older program to upgrade from: `make older` builds one, HEARTH_OLDER names another"))
-# For tests of what the first two releases lacked. They had no city either.
-EARLY = [it for it in OLDER if hearth("city", "--help", program=it).returncode] or [
-    pytest.param(None, marks=pytest.mark.skip(reason="`make upgrade COMMIT=5e8836c` runs this"))]
 EVENTS_AT_ONCE = 10
 PAUSE_S = 0.05
 CALL_WITHIN_S = 60
@@ -174,9 +171,3 @@ def founded(folder, program, prepare, *words):
     finally:
         for node in nodes:
             node.stop()
-
-
-def restart(node, program):
-    node.stop()
-    node.start(program)
-    node.wait_ready()

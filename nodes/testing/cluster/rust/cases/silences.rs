@@ -39,7 +39,7 @@ async fn a_home_is_silenced_looked_at_and_heard_again() {
         "30",
         "--kinds",
         "gas_leak",
-        "--why",
+        "--reason",
         "new detector",
         "--actor",
         "fitter",
@@ -65,7 +65,7 @@ async fn a_home_is_silenced_looked_at_and_heard_again() {
     let cockpit: serde_json::Value = serde_json::from_str(&cockpit).unwrap();
     assert_eq!((&cockpit[0]["actor"], &cockpit[0]["cases"]), (&"fitter".into(), &1.into()));
 
-    let end = ["alert", "unsilence", &id, "--actor", "fitter", "--why", "done"];
+    let end = ["alert", "unsilence", &id, "--actor", "fitter", "--reason", "done"];
     assert!(cluster.run(&end).await.status.success());
     assert_eq!(cluster.run(&end).await.status.code(), Some(3), "it is over");
     let alert = only_alert(&cluster).await;
@@ -82,8 +82,8 @@ async fn a_home_is_silenced_looked_at_and_heard_again() {
         [["begun", "fitter", "new detector", "0"], ["lifted", "fitter", "done", "1"]]
     );
     for wrong in [
-        ["alert", "silence", "dwelling", "nowhere", "--minutes", "30", "--why", "x"],
-        ["alert", "silence", "dwelling", "d1", "--minutes", "0", "--why", "x"],
+        ["alert", "silence", "dwelling", "nowhere", "--minutes", "30", "--reason", "x"],
+        ["alert", "silence", "dwelling", "d1", "--minutes", "0", "--reason", "x"],
     ] {
         let refused = cluster.run(&wrong).await;
         assert!(!refused.status.success());

@@ -12,7 +12,6 @@ use authorization::asked_about;
 use authorization::caller::current;
 use authorization::enforcement::require_column;
 use authorization::reading::reach;
-use features::ValueType;
 use proto::feast::serving::serving_service_server::ServingService;
 use proto::feast::serving::{
     GetFeastServingInfoRequest, GetFeastServingInfoResponse, GetOnlineFeaturesRequest,
@@ -21,7 +20,6 @@ use proto::feast::serving::{
 use proto::feast_server::grpc_feature_server_server::GrpcFeatureServer;
 use raft::ReadLevel;
 use schema::Class;
-use state::Level;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
@@ -72,14 +70,9 @@ async fn read(inference: &Inference, asked: Asked) -> Result<Answer, Status> {
     }
     let wanted = asked.wanted(&inference.replica.machine().read())?;
     let views: BTreeMap<_, _> = wanted.iter().map(|each| (each.row(), each)).collect();
-    // Until an upgrade is finished there is no role health_service for the services that need numbers about health.
-    let is_upgraded = inference.replica.machine().read().level() >= Level::PRIVACY;
     let site = inference.replica.machine().read().rows().site().clone();
     for each in wanted.iter().filter(|_| current().class < Class::Sensitive) {
         let feature = &each.view.features()[each.feature];
-        if !is_upgraded && feature.value_type() != ValueType::Text {
-            continue;
-        }
         let what = format!("feature {}", feature.name);
         each.view
             .source_columns(each.feature)

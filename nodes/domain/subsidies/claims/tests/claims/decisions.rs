@@ -97,8 +97,8 @@ fn an_objection_that_is_right_opens_the_application_again() {
         district.step(&ClaimStep::Grant(said("liu", "条件符合"), Grant::default())).unwrap();
     assert_eq!((claim.state, claim.decisions), (State::Granted, 3));
     // From three months before the application on, as if nobody had refused it.
-    district.draw_to("2026-05");
-    assert_eq!(district.due("2026-05").len(), 4);
+    district.pay_through("2026-05");
+    assert_eq!(district.paid("2026-05").len(), 4);
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn every_decision_is_chained_and_made_again_bit_for_bit() {
     let (record, _) = district.ledger.benefit(&claim.decision).unwrap();
     assert_eq!((record.effect.as_str(), record.amount_fen), ("grant", 10_000));
     assert_eq!((record.from_month.as_str(), record.actor.as_str()), ("2026-02", "wang"));
-    district.draw_to("2026-09");
+    district.pay_through("2026-09");
     // A text of September for July: what was decided stays, and the difference is a proposal.
     let version = OLD_AGE.split("[[version]]").nth(1).unwrap();
     let version = version.replace("2020-01-01", "2026-07-01").replace("2019-12-01", "2026-09-20");
@@ -127,14 +127,13 @@ fn every_decision_is_chained_and_made_again_bit_for_bit() {
     let mut forged = record.clone();
     forged.answer = forged.answer.replace("10000", "10001");
     assert!(!district.claims.again(&forged, today, &district.book).unwrap().is_same);
-    // A person follows the proposal: the next list has the difference, month by month.
+    // A person follows the proposal: the next batch has the difference, month by month.
     let change = ClaimStep::Change(said("wang", "新标准从7月起"), month("2026-07"), 13_000);
     district.step(&change).unwrap();
-    district.draw_to("2026-10");
-    let corrected =
-        ["2026-07 Correction(3) 3000", "2026-08 Correction(2) 3000", "2026-09 Correction(1) 3000"];
-    assert_eq!(district.due("2026-10")[..3], corrected);
-    assert_eq!(district.due("2026-10")[3..], ["2026-10 Regular 13000"]);
+    district.pay_through("2026-10");
+    let corrected = ["2026-07 3000", "2026-08 3000", "2026-09 3000"];
+    assert_eq!(district.paid("2026-10")[..3], corrected);
+    assert_eq!(district.paid("2026-10")[3..], ["2026-10 13000"]);
 
     let mut chain = Chain::after(0, ZERO);
     for change in district.changes.take() {
@@ -178,5 +177,6 @@ fn steps_keep_their_places_and_the_room_its_bytes() {
     let mut district = District::with(BORN, OLD_AGE);
     district.granted("2026-05-10");
     let bytes = postcard::to_stdvec(&district.claims).unwrap();
-    assert_eq!(postcard::from_bytes::<Claims>(&bytes).unwrap(), district.claims);
+    let stored = postcard::from_bytes::<Claims>(&bytes).unwrap();
+    assert!(stored.all().eq(district.claims.all()) && stored.drawn() == district.claims.drawn());
 }

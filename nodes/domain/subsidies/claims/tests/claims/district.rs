@@ -1,10 +1,11 @@
-//! A room with its ledger and its policies, and a calendar that a test turns.
+//! Claims with their ledger, policies and batches, and a calendar that a test turns.
 
 use crate::policy_book::PolicyBook;
-use claims::{Application, Books, Claim, ClaimStep, Claims, DrawnUp, Grant, Said};
+use claims::{Amount, Application, Books, Claim, ClaimStep, Claims, Grant, Review, Said};
 use ledger::Ledger;
 use policies::{Date, Month};
 use schema::{At, Changes, Refusal};
+use std::collections::BTreeMap;
 
 /// 100 yuan from 80 on, 200 from 90 on.
 pub(crate) const OLD_AGE: &str = r#"
@@ -32,6 +33,7 @@ pub(crate) struct District {
     pub(crate) changes: Changes,
     pub(crate) book: PolicyBook,
     pub(crate) at: At,
+    pub(crate) batches: BTreeMap<Month, Vec<Amount>>,
 }
 
 pub(crate) fn month(text: &str) -> Month {
@@ -46,6 +48,9 @@ impl District {
     /// With one resident `r1` of the district, born on this day.
     pub(crate) fn with(born: &str, policy: &str) -> Self {
         let mut district = Self::default();
+        district.claims.begin_dating(month("2000-01"));
+        district.claims.follows_corrections = true;
+        district.claims.reverts_succession = true;
         district.book.push(policy);
         district.book.learn("r1", "2000-01-01", "出生", born);
         district.book.learn("r1", "2000-01-01", "户籍区", "本区");
@@ -93,32 +98,50 @@ impl District {
         self.step(&ClaimStep::Grant(said("wang", "条件符合"), Grant::default())).unwrap()
     }
 
-    /// Draws up every list to a month, each on the 15th.
-    pub(crate) fn draw_to(&mut self, last: &str) -> DrawnUp {
-        loop {
-            let next = self.claims.drawn().unwrap().plus(1);
-            self.on(&format!("{next}-15"));
-            let mut books = Books { ledger: &mut self.ledger, changes: &mut self.changes };
-            let drawn = self.claims.draw_up(self.at, next, &self.book, &mut books).unwrap();
-            if next == month(last) {
-                return drawn;
+    /// Computes every claim anew, as after a change of the registers or for a batch.
+    pub(crate) fn review(&mut self, batch: Option<Month>) {
+        let mut books = Books { ledger: &mut self.ledger, changes: &mut self.changes };
+        let ids: Vec<String> = self.claims.all().map(|claim| claim.id.clone()).collect();
+        for id in &ids {
+            Review::new(self.at).claim((&mut self.claims, id), batch, &self.book, &mut books);
+        }
+    }
+
+    /// Pays a batch in every month up to this one, on the 15th unless that is past.
+    pub(crate) fn pay_through(&mut self, last: &str) {
+        let first = self.claims.drawn().unwrap().plus(1).max(self.today().month());
+        for batch in first.up_to(month(last)) {
+            let day = Date::parse(&format!("{batch}-15")).unwrap().max(self.today());
+            self.on(&day.to_string()).review(Some(batch));
+            for claim in self.claims.all() {
+                let of = (&self.claims, claim.id.as_str());
+                for line in Review::new(self.at).lines(of, Some(batch), &self.book) {
+                    self.book.pay(&line);
+                    self.batches.entry(batch).or_default().push(line);
+                }
             }
         }
     }
 
-    /// The same place, as another node has it that opened a snapshot.
-    pub(crate) fn restored(&self) -> Self {
-        fn again<T: serde::Serialize + serde::de::DeserializeOwned>(stored: &T) -> T {
-            postcard::from_bytes(&postcard::to_stdvec(stored).unwrap()).unwrap()
-        }
-        let claims = again(&self.claims).with_lists(again(self.claims.lists()));
-        let (ledger, book, at) = (self.ledger.clone(), self.book.clone(), self.at);
-        Self { claims, ledger, changes: Changes::default(), book, at }
+    pub(crate) fn lines(&self, batch: &str) -> impl Iterator<Item = &Amount> {
+        self.batches.get(&month(batch)).into_iter().flatten()
     }
 
-    /// A list, as `2026-03 Arrears(2) 10000`.
-    pub(crate) fn due(&self, list: &str) -> Vec<String> {
-        let due = self.claims.due(month(list), &self.book);
-        due.map(|due| format!("{} {:?} {}", due.month, due.part, due.fen)).collect()
+    /// A batch's lines, as `2026-03 10000`.
+    pub(crate) fn paid(&self, batch: &str) -> Vec<String> {
+        self.lines(batch).map(|line| format!("{} {}", line.month, line.fen)).collect()
+    }
+
+    /// What can be demanded back of a claim, in the same form.
+    pub(crate) fn overpaid(&self, claim: &str) -> Vec<String> {
+        let claim = self.claims.get(claim).unwrap();
+        let months = self.claims.recoverable(claim, self.today(), &self.book);
+        months.iter().map(|(month, _, fen)| format!("{month} {fen}")).collect()
+    }
+
+    /// The same district in another future.
+    pub(crate) fn fork(&self) -> Self {
+        let (claims, ledger, book) = (self.claims.clone(), self.ledger.clone(), self.book.clone());
+        Self { claims, ledger, book, at: self.at, ..Self::default() }
     }
 }

@@ -1,7 +1,7 @@
-//! Two policies of which only the higher amount is paid, and lists that are drawn up in several steps.
+//! Two policies of which only the higher amount is paid.
 
 use crate::district::{District, OLD_AGE, month, said};
-use claims::{Assessor, Books, Claim, ClaimStep, DrawnUp, Grant, Said, State};
+use claims::{Claim, ClaimStep, Grant, Said, State};
 
 /// 150 yuan: more than the allowance before 90, and less from then on.
 fn care() -> String {
@@ -14,7 +14,7 @@ fn care() -> String {
 }
 
 /// Somebody who turns 90 in August 2026, with both policies.
-fn both() -> District {
+pub(crate) fn both() -> District {
     let mut district = District::with("1936-08-31", OLD_AGE);
     district.book.push(&care());
     district
@@ -24,16 +24,15 @@ fn of_care(said: Said) -> Said {
     Said { claim: "care-1".to_owned(), ..said }
 }
 
-fn grant_care(district: &mut District, day: &str) -> Claim {
+pub(crate) fn grant_care(district: &mut District, day: &str) -> Claim {
     district.on(day).step(&District::application("care-1")).unwrap();
     let grant = ClaimStep::Grant(of_care(said("wang", "条件符合")), Grant::default());
     district.step(&grant).unwrap()
 }
 
-/// A list, as `old_age 2026-03 Arrears(2) 10000`.
-fn due(district: &District, list: &str) -> Vec<String> {
-    let due = district.claims.due(month(list), &district.book);
-    due.map(|due| format!("{} {} {:?} {}", due.policy, due.month, due.part, due.fen)).collect()
+/// A batch's lines, as `old_age 2026-03 10000`.
+fn paid(district: &District, batch: &str) -> Vec<String> {
+    district.lines(batch).map(|it| format!("{} {} {}", it.policy, it.month, it.fen)).collect()
 }
 
 fn letter(district: &District, claim: &str) -> String {
@@ -49,23 +48,17 @@ fn each_month_brings_the_higher_amount() {
     let mut district = both();
     district.granted("2026-05-10");
     grant_care(&mut district, "2026-05-11");
-    let first = [
-        "care 2026-02 Arrears(3) 15000",
-        "care 2026-03 Arrears(2) 15000",
-        "care 2026-04 Arrears(1) 15000",
-        "care 2026-05 Regular 15000",
-    ];
-    assert_eq!(due(&district, "2026-05"), first, "a forecast");
-    district.draw_to("2026-09");
-    assert_eq!(due(&district, "2026-05"), first);
-    assert_eq!(due(&district, "2026-07"), ["care 2026-07 Regular 15000"]);
-    assert_eq!(due(&district, "2026-08"), ["old_age 2026-08 Regular 20000"], "90 years");
-    assert_eq!(due(&district, "2026-09"), ["old_age 2026-09 Regular 20000"]);
+    let first =
+        ["care 2026-02 15000", "care 2026-03 15000", "care 2026-04 15000", "care 2026-05 15000"];
+    district.pay_through("2026-09");
+    assert_eq!(paid(&district, "2026-05"), first);
+    assert_eq!(paid(&district, "2026-07"), ["care 2026-07 15000"]);
+    assert_eq!(paid(&district, "2026-08"), ["old_age 2026-08 20000"], "90 years");
+    assert_eq!(paid(&district, "2026-09"), ["old_age 2026-09 20000"]);
     for claim in ["c1", "care-1"] {
+        assert_eq!(district.overpaid(claim), [""; 0]);
         let claim = district.claims.get(claim).unwrap();
         assert_eq!((claim.state, claim.look), (State::Granted, None));
-        let overpaid = district.claims.overpaid(claim, month("2026-09"));
-        assert!(overpaid.is_empty(), "{overpaid:?}");
     }
 }
 
@@ -73,28 +66,21 @@ fn each_month_brings_the_higher_amount() {
 fn what_the_lower_one_had_is_taken_off_and_it_comes_back_by_itself() {
     let mut district = both();
     district.granted("2026-05-10");
-    district.draw_to("2026-06");
+    district.pay_through("2026-06");
     // April to June are paid at 100 already.
     grant_care(&mut district, "2026-07-02");
-    district.draw_to("2026-07");
-    let more = [
-        "care 2026-04 Correction(3) 5000",
-        "care 2026-05 Correction(2) 5000",
-        "care 2026-06 Correction(1) 5000",
-        "care 2026-07 Regular 15000",
-    ];
-    assert_eq!(due(&district, "2026-07"), more);
+    district.pay_through("2026-07");
+    let more =
+        ["care 2026-04 5000", "care 2026-05 5000", "care 2026-06 5000", "care 2026-07 15000"];
+    assert_eq!(paid(&district, "2026-07"), more);
     // A stop from June on, heard of in July: of June 100 were had as the allowance, and 100 are due.
     let stop = |from| ClaimStep::Stop(of_care(said("wang", "已不需要护理")), month(from));
     district.step(&stop("2026-06")).unwrap();
-    let claim = district.claims.get("care-1").unwrap();
-    let over = district.claims.overpaid(claim, month("2026-07"));
-    let over = over.iter().map(|each| format!("{} {}", each.month, each.had_fen - each.due_fen));
-    assert_eq!(over.collect::<Vec<_>>(), ["2026-06 5000", "2026-07 5000"]);
+    assert_eq!(district.overpaid("care-1"), ["2026-06 5000", "2026-07 5000"]);
     let recover = |fen| ClaimStep::Recover(of_care(said("wang", "多发")), fen);
     assert!(district.refusal(&recover(10_001)).contains("10000 fen are open"));
-    district.draw_to("2026-08");
-    assert_eq!(due(&district, "2026-08"), ["old_age 2026-08 Regular 20000"]);
+    district.pay_through("2026-08");
+    assert_eq!(paid(&district, "2026-08"), ["old_age 2026-08 20000"]);
 }
 
 #[test]
@@ -102,15 +88,15 @@ fn while_the_higher_one_is_held_the_lower_one_is_paid() {
     let mut district = both();
     district.granted("2026-05-10");
     grant_care(&mut district, "2026-05-11");
-    district.draw_to("2026-05");
+    district.pay_through("2026-05");
     let hold = ClaimStep::Hold(of_care(said("wang", "核对账户")), month("2026-12"));
     district.step(&hold).unwrap();
-    district.draw_to("2026-06");
-    assert_eq!(due(&district, "2026-06"), ["old_age 2026-06 Regular 10000"]);
+    district.pay_through("2026-06");
+    assert_eq!(paid(&district, "2026-06"), ["old_age 2026-06 10000"]);
     district.step(&ClaimStep::Resume(of_care(said("wang", "已核对")))).unwrap();
-    district.draw_to("2026-07");
-    let rest = ["care 2026-06 Correction(1) 5000", "care 2026-07 Regular 15000"];
-    assert_eq!(due(&district, "2026-07"), rest);
+    district.pay_through("2026-07");
+    let rest = ["care 2026-06 5000", "care 2026-07 15000"];
+    assert_eq!(paid(&district, "2026-07"), rest);
 }
 
 #[test]
@@ -133,55 +119,4 @@ fn letters_say_which_of_both_is_paid() {
     district.step(&stop).unwrap();
     let text = letter(&district, "care-1");
     assert!(text.contains("2026年6月起不再发放。\n改发高龄津贴，每月100元。"), "{text}");
-}
-
-/// Draws up the next list, so many grants at a time; `between` comes after so many steps.
-fn draw(
-    district: &mut District,
-    grants: usize,
-    (steps, between): (usize, impl Fn(&mut District)),
-) -> Option<DrawnUp> {
-    let next = district.claims.drawn().unwrap().plus(1);
-    district.on(&format!("{next}-15"));
-    district.claims.begin_list(district.at, next, &district.book).unwrap();
-    let mut drawn = None;
-    for step in 0..100 {
-        if step == steps {
-            between(district);
-        }
-        if drawn.is_some() {
-            break;
-        }
-        let mut books = Books { ledger: &mut district.ledger, changes: &mut district.changes };
-        let (at, mut left) = (district.at, grants);
-        let to = (&district.book as &dyn Assessor, &mut books);
-        drawn = district.claims.draw_on(at, &mut left, to, &mut Vec::new());
-    }
-    drawn
-}
-
-#[test]
-fn it_does_not_matter_in_how_many_steps_a_list_is_drawn_up() {
-    let mut begun = both();
-    begun.granted("2026-05-10");
-    grant_care(&mut begun, "2026-05-11");
-    begun.draw_to("2026-07");
-    // While the list is drawn up somebody sets another amount, which is for the next one.
-    let change = |district: &mut District| {
-        // Another node goes on with what a snapshot has.
-        *district = district.restored();
-        let step = ClaimStep::Change(said("wang", "困难"), month("2026-08"), 30_000);
-        district.step(&step).unwrap();
-    };
-    let mut at_once = begun.restored();
-    let all = draw(&mut at_once, usize::MAX, (1, change)).unwrap();
-    assert_eq!((all.month, all.raised), (month("2026-08"), 1));
-    for (grants, after) in [(1, 0), (1, 1), (1, 2), (2, 0), (2, 1), (usize::MAX, 0)] {
-        let mut steps = begun.restored();
-        assert_eq!(draw(&mut steps, grants, (after, change)), Some(all), "{grants} {after}");
-        assert!(steps.claims == at_once.claims, "{grants} {after}");
-        assert_eq!(due(&steps, "2026-08"), ["old_age 2026-08 Regular 20000"]);
-    }
-    let refused = at_once.claims.begin_list(at_once.at, month("2026-08"), &at_once.book);
-    assert!(refused.unwrap_err().to_string().contains("2026-09 comes next"));
 }

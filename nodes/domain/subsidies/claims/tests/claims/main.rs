@@ -1,4 +1,4 @@
-//! A district's desk at work: applications, decisions, lists and letters, by policies as officers write them.
+//! A district's desk at work: applications, decisions, batches and letters, by policies as officers write them.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -11,4 +11,5 @@ mod district;
 mod grants;
 mod highest;
 mod letters;
+mod monthly_lists;
 mod policy_book;

@@ -1,12 +1,14 @@
-//! Answers by real policies, from facts that became known one after the other.
+//! Answers by real policies, from facts that became known one after the other, and what was paid.
 
 use claims::{
-    Answer, Assessment, Assessor, Beside, Datum, Missing, Outcome, Question, Reason, Terms, Verdict,
+    Amount, Answer, Assessment, Assessor, Beside, Circumstances, Datum, Missing, Outcome, Payment,
+    Question, Reason, Receivable, Terms, Verdict, Whereabouts,
 };
-use policies::{Date, Month, Policy, Together, Told};
+use policies::{Date, Life, Month, Policy, Together, Told};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A fact of somebody, the day on which it became known, and its value.
+/// A fact of somebody, the day from which it holds and is known, and its value.
 type Known = (String, Date, String, String);
 
 #[derive(Clone, Default)]
@@ -14,13 +16,29 @@ pub(crate) struct PolicyBook {
     /// Every text that there was: the newest of an id answers.
     policies: Vec<(String, Arc<Policy>)>,
     facts: Vec<Known>,
+    together: Together,
+    /// By policy and resident, then by month.
+    paid_fen: BTreeMap<[String; 2], BTreeMap<Month, i64>>,
+    /// The day on which `r1` died.
+    pub(crate) death: Option<Date>,
     pub(crate) two_people: bool,
+    pub(crate) has_monthly_lists: bool,
 }
 
 impl PolicyBook {
     pub(crate) fn push(&mut self, text: &str) {
         let policy = Policy::parse(text).unwrap_or_else(|faults| panic!("{faults:#?}"));
         self.policies.push((digest_of(text), Arc::new(policy)));
+        let is_newest = |(at, (_, policy)): &(usize, &(String, Arc<Policy>))| {
+            self.policies[at + 1..].iter().all(|(_, later)| later.id != policy.id)
+        };
+        let newest = self.policies.iter().enumerate().filter(is_newest);
+        self.together = Together::of(newest.map(|(_, (_, policy))| policy.as_ref()));
+    }
+
+    pub(crate) fn pay(&mut self, line: &Amount) {
+        let months = self.paid_fen.entry([line.policy.clone(), line.resident.clone()]).or_default();
+        *months.entry(line.month).or_default() += line.fen;
     }
 
     pub(crate) fn learn(&mut self, resident: &str, on: &str, name: &str, value: &str) {
@@ -34,8 +52,9 @@ impl PolicyBook {
 
     /// What counts on a day, the newest word of each fact last.
     fn inputs(&self, asked: &Question<'_>) -> Vec<(String, String)> {
-        let known =
-            self.facts.iter().filter(|(of, on, ..)| of == asked.resident && *on <= asked.known_on);
+        let known = self.facts.iter().filter(|(of, on, ..)| {
+            of == asked.resident && *on <= asked.known_on && on.month() <= asked.month
+        });
         let known = known.map(|(_, _, name, value)| (name.clone(), value.clone()));
         asked.told.iter().cloned().chain(known).collect()
     }
@@ -128,13 +147,12 @@ impl Assessor for PolicyBook {
         Some(Assessment { digest: digest.clone(), inputs, answer })
     }
 
-    /// By the newest text of each policy.
     fn together(&self) -> Together {
-        let is_newest = |(at, (_, policy)): &(usize, &(String, Arc<Policy>))| {
-            self.policies[at + 1..].iter().all(|(_, later)| later.id != policy.id)
-        };
-        let newest = self.policies.iter().enumerate().filter(is_newest);
-        Together::of(newest.map(|(_, (_, policy))| policy.as_ref()))
+        self.together.clone()
+    }
+
+    fn circumstances(&self) -> Option<&dyn Circumstances> {
+        if self.has_monthly_lists { None } else { Some(self) }
     }
 
     fn assess_again(&self, digest: &str, month: Month, inputs: &str) -> Option<Answer> {
@@ -142,5 +160,53 @@ impl Assessor for PolicyBook {
         let (known, inputs, beside): Recorded = serde_json::from_str(inputs).ok()?;
         let answer = answer(policy, month, Date::of_number(known)?, &inputs);
         Some(Answer { beside, ..answer })
+    }
+}
+
+/// Everybody lives alone, and the bank pays every line at once.
+impl Circumstances for PolicyBook {
+    fn policy(&self, id: &str) -> Option<&Policy> {
+        self.find(id).map(|(_, policy)| policy.as_ref())
+    }
+
+    fn group_of(&self, policy: &str) -> &[String] {
+        self.together.group_of(policy).unwrap_or_default()
+    }
+
+    fn is_absent(&self, resident: &str, (life, month): (Life, Month)) -> bool {
+        let whereabouts = self.whereabouts(resident);
+        matches!(whereabouts, Whereabouts::Dead(day) if life.last_month(day.month()) < month)
+    }
+
+    fn whereabouts(&self, resident: &str) -> Whereabouts {
+        self.death.filter(|_| resident == "r1").map_or(Whereabouts::Here, Whereabouts::Dead)
+    }
+
+    fn household_of(&self, _: &str, _: (Life, Month)) -> Option<&str> {
+        None
+    }
+
+    fn members(&self, _: &str, _: (Life, Month)) -> Vec<&str> {
+        Vec::new()
+    }
+
+    fn housemates<'a>(&'a self, resident: &'a str) -> Vec<&'a str> {
+        vec![resident]
+    }
+
+    fn payments(&self, policy: &str, resident: &str) -> Vec<Payment> {
+        let months = self.paid_fen.get(&[policy, resident].map(str::to_owned));
+        let payment = |(&month, &paid_fen): (&Month, &i64)| Payment {
+            month,
+            paid_fen,
+            sent_fen: 0,
+            drafted_fen: 0,
+            batch: month,
+        };
+        months.into_iter().flatten().map(payment).collect()
+    }
+
+    fn receivables(&self, _: &str, _: &str) -> Vec<Receivable> {
+        Vec::new()
     }
 }

@@ -322,7 +322,8 @@ fn what_comes_back_after_a_batch_was_closed_is_paid_again_once() {
     let (paid_before, budget) = (desk.balance(&Account::Paid), desk.budget());
     // Another node goes on with what a snapshot has.
     let kept = postcard::to_stdvec(&(&desk.payouts, desk.payouts.kept())).unwrap();
-    let (payouts, kept): (Payouts, Kept) = postcard::from_bytes(&kept).unwrap();
+    let (mut payouts, kept): (Payouts, Kept) = postcard::from_bytes(&kept).unwrap();
+    payouts.extension = desk.payouts.extension.clone();
     desk.payouts = payouts.with_kept(kept);
     desk.changes.take();
     for taken in [1, 0] {
@@ -368,10 +369,17 @@ fn a_closed_batch_is_answered_for_some_months_only() {
 
 #[test]
 fn a_batch_that_is_drafted_in_steps_is_the_same_one() {
-    let (mut desk, march) = (Desk::funded(100_000), month("2027-03"));
-    let dues = || ["a", "b", "c", "d"].map(|resident| due(resident, march, 5_000));
+    draft_in_steps(Desk::default(), &["a", "b", "d"]);
+    // In logs from before level 12, a death takes somebody out of the draft.
+    draft_in_steps(Desk { payouts: Payouts::default(), ..Desk::default() }, &["a", "b", "c", "d"]);
+}
+
+fn draft_in_steps(mut desk: Desk, people: &[&str]) {
+    desk.fund("old_age", 2027, 100_000);
+    let march = month("2027-03");
+    let dues = || people.iter().map(|resident| due(resident, march, 5_000));
     let mut steps = Desk { payouts: desk.payouts.clone(), index: desk.index, ..Desk::default() };
-    let at_once = desk.draft("m3", march, dues().into_iter().filter(|due| due.resident != "c"));
+    let at_once = desk.draft("m3", march, dues().filter(|due| due.resident != "c"));
     let at = steps.at();
     steps.payouts.begin_draft("m3", march, "wang");
     for due in dues() {

@@ -6,11 +6,18 @@ use payouts::{
 };
 use schema::{At, Change, Changes, Refusal};
 
-#[derive(Default)]
 pub(crate) struct Desk {
     pub(crate) payouts: Payouts,
     pub(crate) changes: Changes,
     pub(crate) index: u64,
+}
+
+impl Default for Desk {
+    fn default() -> Self {
+        let mut payouts = Payouts::default();
+        payouts.extend();
+        Self { payouts, changes: Changes::default(), index: 0 }
+    }
 }
 
 pub(crate) fn month(text: &str) -> Month {

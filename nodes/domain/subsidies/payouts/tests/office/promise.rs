@@ -61,7 +61,8 @@ impl Bank {
 /// Another leader, with the state out of its own snapshot.
 fn restored(payouts: &Payouts) -> Payouts {
     let bytes = postcard::to_stdvec(payouts).unwrap();
-    let back: Payouts = postcard::from_bytes(&bytes).unwrap();
+    let mut back: Payouts = postcard::from_bytes(&bytes).unwrap();
+    back.extension = payouts.extension.clone();
     assert_eq!(postcard::to_stdvec(&back).unwrap(), bytes);
     back
 }

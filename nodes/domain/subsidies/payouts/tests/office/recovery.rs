@@ -39,7 +39,15 @@ fn collect(claim: &str, turn: u32, by: CollectedBy, month: Month, fen: i64) -> R
 
 impl Desk {
     fn recover(&mut self, step: RecoveryStep) -> Result<payouts::Claim, Refusal> {
-        let done = self.step(PayoutStep::Recover(step))?;
+        // An offset comes out of what is due in its month.
+        let owed = match &step {
+            RecoveryStep::Collect { claim, month, fen, .. } => {
+                Some(due(&self.payouts.claim(claim)?.resident, *month, *fen))
+            }
+            _ => None,
+        };
+        let (at, step) = (self.at(), PayoutStep::Recover(step));
+        let done = self.payouts.step(at, step, &mut owed.into_iter(), &mut self.changes)?;
         let Done::Claim(claim) = done else { panic!("{done:?}") };
         Ok(*claim)
     }
@@ -97,7 +105,7 @@ fn a_month_takes_no_more_than_its_cap() {
     );
     assert_eq!(desk.budget() - before, 9_000);
     assert!(desk.recover(offset(5, june.plus(2), 1_001)).is_err(), "more than is left");
-    let (claim, actor, reason) = ("c".to_owned(), "li".to_owned(), "below 20 yuan".to_owned());
+    let (claim, actor, reason) = ("c".to_owned(), "zhao".to_owned(), "below 20 yuan".to_owned());
     let claim = desk.recover(RecoveryStep::WriteOff { claim, actor, reason }).unwrap();
     assert_eq!((claim.state, claim.left), (ClaimState::Settled, 0));
     assert_eq!(desk.balance(&Account::WrittenOff), 1_000);

@@ -46,7 +46,10 @@ fn check(desk: &Desk) {
 fn lines_accounts_and_cover_agree_after_any_steps() {
     for seed in 0..60 {
         let (mut random, mut desk, march) =
-            (ChaCha8Rng::seed_from_u64(seed), Desk::funded(1_000_000), month("2027-03"));
+            (ChaCha8Rng::seed_from_u64(seed), Desk::default(), month("2027-03"));
+        // These two batches are from before the upgrade.
+        desk.payouts = payouts::Payouts::default();
+        desk.fund("old_age", 2027, 1_000_000);
         desk.sent("b0", march, [due("a", march, 100)]);
         desk.draft("b1", march, [due("b", march, 100), due("c", march, 100)]).unwrap();
         desk.payouts.extend();
@@ -99,7 +102,6 @@ fn lines_accounts_and_cover_agree_after_any_steps() {
 #[test]
 fn two_returned_parts_of_a_month_are_paid_as_one_from_the_money_that_came_back() {
     let (mut desk, march) = (Desk::funded(480), month("2027-03"));
-    desk.payouts.extend();
     desk.sent("b1", march, owed(&desk, 100));
     desk.sent("b2", march, owed(&desk, 120));
     desk.answer("b1", vec![returned(1, 100)]).unwrap();
@@ -111,7 +113,6 @@ fn two_returned_parts_of_a_month_are_paid_as_one_from_the_money_that_came_back()
 #[test]
 fn an_approval_is_of_one_revision_and_by_another_person() {
     let (mut desk, march) = (Desk::funded(400), month("2027-03"));
-    desk.payouts.extend();
     let seen = desk.draft("b", march, owed(&desk, 100)).unwrap().revision();
     let at = desk.at();
     desk.payouts.reduce(at, &[due("a", march, 1)], &mut desk.changes);
