@@ -15,7 +15,8 @@ impl Predictor for NeverRun {
 
 fn statement(input: &[u8]) -> Said {
     let sql = text(input)?;
-    let model = |_: &str| -> Result<Box<dyn Predictor>, Error> { Ok(Box::new(NeverRun)) };
+    let model =
+        |_: &str, _: Option<bool>| -> Result<Box<dyn Predictor>, Error> { Ok(Box::new(NeverRun)) };
     let (written, models) = expand(sql, &model).map_err(fuzz::at_the_door)?;
     assert_eq!(models.is_empty(), written == sql);
     for model in &models {

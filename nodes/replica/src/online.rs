@@ -62,7 +62,8 @@ fn keys(copy: &Copy, view: &FeatureView) -> Vec<String> {
 
 impl Copy {
     fn row(&self, view_at: usize, view: &FeatureView, key: String) -> OnlineRow {
-        let inputs = scores::FeatureInputs { rows: &self.rows, scores: &self.scores };
+        let inputs =
+            scores::FeatureInputs { rows: &self.rows, scores: &self.scores, withdrawn: None };
         let mut read = self.features.read(view, &key, self.clock_us, &inputs);
         for (at, payload) in &read.payloads {
             match payload {

@@ -18,6 +18,7 @@ use crate::{Class, civil};
 pub use change::{Change, is_name, parse_word, word_of};
 pub use entity::{
     ENTITY_REGISTER, PREFIX, entity_key, entity_value, has_entity, linked_key, listed_key,
+    was_entity,
 };
 pub use value::{DAY, FIELD, ITEM, NUMBER, TEXT, ValueType, value_key};
 

@@ -143,6 +143,18 @@ pub(crate) fn of_the_list(said: &str) -> String {
     said.replace("\"hearth_list\"", "\"list of features_at\"").replace("hearth_list.", "")
 }
 
+/// Whether the key has a row of its declared table, or has had none and an event of one of that table's kinds.
+fn is_site_entity(view: &FeatureView, table: &str, made: &[Option<Made>]) -> String {
+    let features = view.definitions().iter().zip(made);
+    let own = features.filter(|(it, _)| it.source.kind_of_table(table).is_some());
+    let newest = own.filter_map(|(_, made)| Some(made.as_ref()?.event_us.as_str()));
+    let newest: Vec<&str> = newest.chain(["NULL"]).collect();
+    format!(
+        "((r0.cells->>'number') IS NOT NULL OR (r0.log_index IS NULL AND coalesce({}) IS NOT NULL))",
+        newest.join(", ")
+    )
+}
+
 /// Adds `hearth_made`, a row of the list: of the feature at place n its value `v{n}`, empty where there is
 /// none, its event time `t{n}`, and whether it is stale, `s{n}`.
 fn write_made(
@@ -155,7 +167,7 @@ fn write_made(
     let has_readings = view.entity().has_readings();
     let heard = |words: &'static str| if is_known_by_readings(view) { words } else { "" };
     let is_known = match view.site_table() {
-        Some(_) => "((r0.cells->>'number') IS NOT NULL)".to_owned(),
+        Some(table) => is_site_entity(view, table, made),
         None => format!("({}{})", heard("w.ask IS NOT NULL OR "), registers.any_found()),
     };
     // Writing into a string cannot fail.
