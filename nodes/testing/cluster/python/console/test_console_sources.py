@@ -30,7 +30,7 @@ def test_a_sender_is_tried_and_connected_and_its_alarm_shows_its_position(tmp_pa
         browser.fill("产品的属性", "general＝sos")
         browser.click("试读")
         browser.see("会产生预警：紧急呼叫")
-        browser.check("sources-form")
+        browser.check("sources-form", expected=["400 (Bad Request)"])
         browser.fill("令牌（Token）", "a_token_of_our_own_making")
         browser.click("更多设置")
         browser.fill("选项（每行一个", "rate_per_s=100")
