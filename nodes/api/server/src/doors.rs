@@ -59,6 +59,7 @@ impl Doors {
             smallest_group: reports::SMALLEST_GROUP.into(),
             is_open: !config.security.sign_in,
             reviewer: std::sync::OnceLock::new(),
+            reviewed_change: tokio::sync::Mutex::default(),
         });
         let (api, capacity) = (|| Arc::clone(&shared), Arc::new(Limits::new(&config.limits)));
         let guard = Guard::new(config.security.clone(), provider, keys);
