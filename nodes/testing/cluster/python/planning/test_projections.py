@@ -202,12 +202,13 @@ def test_a_planners_reach_has_bounds_around_the_exact_one(site, reach_m):
 
 
 def test_coverage_counts_candidates_as_built(site):
-    def near(login, **given):
+    def far(login, **given):
         found = rows(site, "site-coverage", login=login, min_age=0, **given)
-        return {row["Community"]: row["Within reach"] for row in found}["河002"]
+        return {row["Community"]: row["Out of reach"] for row in found}["河002"]
 
-    assert near(site.owner) == "0"
-    assert [near(it, candidates="东:121.05:31") for it in (site.owner, site.planner)] == ["103", "100"]
+    assert (far(site.owner), far(site.owner, candidates="东:121.05:31")) == ("103", "0")
+    # A planner's 104.5 people are spread over two buildings, and one is out of reach.
+    assert far(site.planner, candidates="东:121.05:31", reach_m=300) == "50"
 
 
 def test_a_planner_measures_coverage_only_from_fixed_sets_of_sites(site):
