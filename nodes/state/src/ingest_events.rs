@@ -126,6 +126,10 @@ impl State {
             let renamed = new_id.as_ref().map(|id| EventRef { event_id: id, ..event.clone() });
             let counted = (renamed.as_ref().unwrap_or(event), kind);
             let doubt = self.compare_event(at, counted, known.device, compared);
+            if self.level >= Level::V2 {
+                // A device's fault opens before the next event's case, however the events were batched.
+                self.watch_rows(at);
+            }
             if is_copy {
                 counts.duplicates += 1;
                 continue;

@@ -92,7 +92,7 @@ mod tests {
     use crate::{Command, State};
     use proptest::prelude::*;
     use schema::table::encode_row;
-    use schema::{At, Change, Event, civil};
+    use schema::{At, Event, civil};
 
     const NOW_US: i64 = 1_790_000_000_000_000;
     const SECOND_US: i64 = 1_000_000;
@@ -160,15 +160,6 @@ mod tests {
         )
     }
 
-    /// A case enters the registers' history behind its command, whose end that table records.
-    fn changes(state: &mut State) -> String {
-        let mut changes = state.take_changes();
-        changes.retain(
-            |it| !matches!(it, Change::Append { table, .. } if table.name == "register_history"),
-        );
-        format!("{changes:?}")
-    }
-
     fn bytes(state: &State) -> Vec<u8> {
         let mut bytes = Vec::new();
         state.freeze().write(&mut bytes).unwrap();
@@ -208,9 +199,9 @@ mod tests {
             }
             // Bytes and replies differ, and nothing else may.
             (whole.hash, beside.hash, single.hash) = ([0; 32], [0; 32], [0; 32]);
-            let wanted = changes(&mut single);
+            let wanted = format!("{:?}", single.take_changes());
             for other in [&mut whole, &mut beside] {
-                prop_assert_eq!(&changes(other), &wanted);
+                prop_assert_eq!(&format!("{:?}", other.take_changes()), &wanted);
                 prop_assert!(bytes(other) == bytes(&single));
             }
         }

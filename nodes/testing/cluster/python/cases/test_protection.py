@@ -197,9 +197,9 @@ def test_a_safety_model_is_not_stopped_in_silence(site, api, zoo):
     _, headers = api.http(unload, {}, {"hearth-accept-uncovered": "true"}, model="fall_detect")
     assert "fall: no model" in headers["hearth-warning"] and warned_of(site) == {"fall"}
     api("Models/Change", name="fall_detect", action="revive")
-    site.done("model", "push", zoo / "fall_detect", login=site.person("author", "data_scientist"))
-    site.done("model", "approve", "fall_detect", 1)
-    site.done("model", "activate", "fall_detect", 1, "--force", "--reason", "to roll back from")
+    site.done("model", "push", zoo / "fall_detect_3", login=site.person("author", "data_scientist"))
+    site.done("model", "approve", "fall_detect", 3)
+    site.done("model", "activate", "fall_detect", 3, "--force", "--reason", "to roll back from")
     assert not api("Models/Change", name="fall_detect", action="rollback").uncovered, "the other one alerts too"
 
 

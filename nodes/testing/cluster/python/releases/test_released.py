@@ -160,7 +160,7 @@ def test_a_batch_that_was_sent_keeps_its_file_and_is_not_paid_again(opened, tmp_
         assert "nothing is due" in again.stderr
 
 
-@pytest.mark.parametrize("opened", [(REPOSITORY / "nodes/testing/released/5e8836c", restored_nodes)], indirect=True)
+@pytest.mark.parametrize("opened", [(REPOSITORY / "nodes/testing/released/5e8836c", stored_nodes)], indirect=True)
 def test_lake_files_with_and_without_a_time_zone_read_together(opened, tmp_path):
     cluster = Nodes(opened[0])
     late(cluster, tmp_path, "late")
