@@ -60,7 +60,8 @@ pub use point_in_time::{
     RecordedReadings, ZONELESS_KEY, expand as expand_features_at, features_sql, take_apart,
 };
 pub use portrait::{
-    DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_messages, portrait_schema,
+    DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_messages,
+    portrait_schema,
 };
 pub use predict::{Prediction, Predictor, expand as expand_predict};
 pub use redact::redact;

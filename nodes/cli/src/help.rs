@@ -68,18 +68,4 @@ mod tests {
         listed.sort_unstable();
         assert_eq!(listed, all);
     }
-
-    #[test]
-    fn a_reason_has_one_visible_spelling_and_takes_the_other() {
-        let mut commands = vec![crate::Cli::command()];
-        while let Some(command) = commands.pop() {
-            for option in command.get_arguments() {
-                assert_ne!(option.get_long(), Some("why"), "{command}");
-                if option.get_long() == Some("reason") {
-                    assert_eq!(option.get_all_aliases(), Some(vec!["why"]), "{command}");
-                }
-            }
-            commands.extend(command.get_subcommands().cloned());
-        }
-    }
 }

@@ -242,7 +242,8 @@ mod tests {
         let scale = scales::find("frail").unwrap();
         let (common, files) = given(scale, &["weight_loss=no".to_owned()]).unwrap();
         assert!(files.is_empty());
-        score_table(scale, common, (&file, &out)).unwrap();
+        let refusal = score_table(scale, common, (&file, &out)).unwrap_err().to_string();
+        assert!(refusal.contains("1 of 3 assessments were taken; refused: line 3"), "{refusal}");
         let written = std::fs::read_to_string(&out).unwrap();
         let lines: Vec<&str> = written.lines().collect();
         assert_eq!(lines.len(), 2, "{written}");

@@ -15,10 +15,10 @@ mod conditions;
 mod set;
 
 pub use conditions::{
-    Alarm, Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous, Sight,
-    Signal, Spot, Trial, Verdict, WearerChange, What, alarm_of, allow_signs, body_sensors,
+    Alarm, CENTRE, Comparison, Conditions, Found, Kept, Novelty, Pause, PlaceId, Plan, Previous,
+    Sight, Signal, Spot, Trial, Verdict, WearerChange, What, alarm_of, allow_signs, body_sensors,
     check_data, check_own_kind, check_reader, doubt_alarm, erase_home, has_unread_samples,
-    is_movement, is_muted, CENTRE, is_replay, is_undated, novelty, of_device_alarms, pauses, report_unread,
+    is_movement, is_muted, is_replay, is_undated, novelty, of_device_alarms, pauses, report_unread,
     revoke_late_alarm, set_back, take_returned,
 };
 pub use set::{

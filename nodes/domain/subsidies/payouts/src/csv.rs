@@ -49,7 +49,7 @@ mod tests {
         let cells = ["a", "b,c", "say \"it\"", "two\nlines", "", "=1+1"];
         let mut line = String::new();
         push_row(&mut line, cells.iter(), ',');
-        assert_eq!(line, "a,\"b,c\",\"say \"\"it\"\"\",\"two\nlines\",,'=1+1\r\n");
+        assert_eq!(line, "a,\"b,c\",\"say \"\"it\"\"\",\"two\nlines\",,\"'=1+1\"\r\n");
     }
 
     #[test]

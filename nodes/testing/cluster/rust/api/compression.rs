@@ -23,9 +23,9 @@ fn encoding(metadata: &MetadataMap) -> Option<&str> {
 async fn messages_are_compressed_and_limited() {
     let cluster = Cluster::shaped(Shape { nodes: 1, ..Shape::default() }).await;
     let channel = || cluster.nodes[0].channel();
-    for (way, word) in [(Gzip, "gzip"), (Deflate, "deflate")] {
+    for (way, word, numbers) in [(Gzip, "gzip", 0..200), (Deflate, "deflate", 200..400)] {
         let mut events = EventsClient::new(channel()).send_compressed(way).accept_compressed(way);
-        let request = AppendRequest { events: motions(word, 0..200), ..AppendRequest::default() };
+        let request = AppendRequest { events: motions(word, numbers), ..AppendRequest::default() };
         let answer = events.append(request).await.unwrap();
         assert_eq!(encoding(answer.metadata()), Some(word));
         assert_eq!(answer.into_inner().accepted, 200);

@@ -35,13 +35,14 @@ pub(crate) fn reading(source: &str, id: &str, device: &str, kind: &str, value: f
     }
 }
 
-/// Motion of numbered devices, by number.
+/// Motion of numbered devices, by number. Each source has times of its own, or it would only repeat another.
 pub(crate) fn motions(source: &str, numbers: std::ops::Range<u64>) -> Vec<Event> {
+    let shift = source.bytes().fold(0, |sum, it| (sum * 31 + u64::from(it)) % 9_973);
     numbers
         .map(|number| {
             let device = format!("pir-{}", number % 17);
             let event = reading(source, &format!("{source}-{number:06}"), &device, "motion", 1.0);
-            Event { event_time_us: time_of(number), ..event }
+            Event { event_time_us: time_of(number + shift), ..event }
         })
         .collect()
 }
