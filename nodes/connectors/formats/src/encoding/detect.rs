@@ -5,12 +5,13 @@
 
 use super::Encoding;
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{GB18030, GBK, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::{BIG5, GB18030, GBK, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use std::io::{BufRead, Read as _};
 
 /// Lines that the detector is asked about.
 const LINES_ASKED: u32 = 1_000;
 const LINE_BYTES_MAX: u64 = 1 << 20;
+const SAMPLE_BYTES: usize = 64 << 10;
 
 impl Encoding {
     /// `given` counts unless the bytes contradict it. Errors are left to whoever reads the text next.
@@ -22,6 +23,7 @@ impl Encoding {
         }
         let given = given.filter(|it| ![UTF_16LE, UTF_16BE].contains(&it.0));
         let (mut has_utf8, mut chinese, mut other, mut bytes) = (false, 0_u32, 0_u32, Vec::new());
+        let mut sample = Vec::new();
         while text
             .by_ref()
             .take(LINE_BYTES_MAX)
@@ -33,7 +35,12 @@ impl Encoding {
                     // Characters of two bytes prove nothing: 女 in GBK is one.
                     Ok(line) => has_utf8 |= line.chars().any(|it| it.len_utf8() > 2),
                     Err(_) if chinese + other == LINES_ASKED => {}
-                    Err(_) if is_gbk(line) => chinese += 1,
+                    Err(_) if is_gbk(line) => {
+                        chinese += 1;
+                        if sample.len() < SAMPLE_BYTES {
+                            sample.extend(line.iter().chain(b"\n"));
+                        }
+                    }
                     Err(_) => other += 1,
                 }
             }
@@ -43,7 +50,7 @@ impl Encoding {
                 _ => bytes.clear(),
             }
         }
-        let found = if chinese >= other.max(1) { GB18030 } else { UTF_8 };
+        let found = if chinese >= other.max(1) && !is_foreign(&sample) { GB18030 } else { UTF_8 };
         if has_utf8 { Self(UTF_8) } else { given.unwrap_or(Self(found)) }
     }
 
@@ -54,11 +61,28 @@ impl Encoding {
     }
 }
 
-fn is_gbk(line: &[u8]) -> bool {
+fn guess(text: &[u8], domain: Option<&[u8]>) -> &'static encoding_rs::Encoding {
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    detector.feed(line, true);
+    detector.feed(text, true);
+    detector.guess(domain, Utf8Detection::Deny)
+}
+
+fn is_gbk(line: &[u8]) -> bool {
     // Without the hint, one short name in three is taken for Korean, Japanese or Latin.
-    detector.guess(Some(b"cn"), Utf8Detection::Deny) == GBK
+    guess(line, Some(b"cn")) == GBK
+}
+
+/// Big5 and Western text is often valid GBK too. In both, ASCII letters follow high bytes, which in GBK happens
+/// only in rare characters; so only then does a guess without the hint count.
+fn is_foreign(text: &[u8]) -> bool {
+    let is_mixed = |pair: &[u8]| !pair[0].is_ascii() && pair[1].is_ascii_alphabetic();
+    match guess(text, None) {
+        found if found == BIG5 => text.windows(2).filter(|pair| is_mixed(pair)).count() > 2,
+        found if found == WINDOWS_1252 => {
+            text.windows(3).any(|it| it[0].is_ascii_alphabetic() && is_mixed(&it[1..]))
+        }
+        _ => false,
+    }
 }
 
 /// UTF-16 without a mark has a zero beside every separator and line end.
@@ -104,6 +128,16 @@ mod tests {
             assert_eq!(detected(&gb, Some("gb18030")), "gb18030", "{character}");
         }
         assert_eq!(detected("key,value\na,20 °C\n".as_bytes(), None), "UTF-8");
+    }
+
+    #[test]
+    fn big5_and_western_text_is_not_read_as_gbk() {
+        let traditional = "姓名,住址,電話\n陳大文,台北市中山區,1\n林美玲,高雄市三民區,2\n";
+        assert_eq!(detected(&BIG5.encode(traditional).0, None), "UTF-8");
+        assert_eq!(detected(&WINDOWS_1252.encode("key,name\na,Müller\n").0, None), "UTF-8");
+        for text in [traditional, "key,name\na,王堃\nb,李喆\nc,3幢A座\n"] {
+            assert_eq!(detected(&GB18030.encode(text).0, None), "gb18030", "{text}");
+        }
     }
 
     #[test]
