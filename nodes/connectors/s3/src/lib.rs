@@ -167,8 +167,12 @@ impl warehouse::Bucket for S3 {
     }
 
     fn get(&self, path: &str, bytes_max: u64) -> Result<Vec<u8>, FileError> {
-        self.download(path, bytes_max)
-            .inspect_err(|error| tracing::warn!(%error, "a download failed"))
+        // Callers poll for files that may not exist yet.
+        self.download(path, bytes_max).inspect_err(|error| {
+            if error.fault != FileFault::Absent {
+                tracing::warn!(%error, "a download failed");
+            }
+        })
     }
 
     fn put(&self, path: &str, content: Vec<u8>) -> Result<(), FileError> {

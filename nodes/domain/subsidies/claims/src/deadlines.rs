@@ -30,8 +30,6 @@ pub enum Term {
 struct Span {
     days: u32,
     #[serde(default)]
-    special: u32,
-    #[serde(default)]
     working: bool,
 }
 
@@ -90,12 +88,6 @@ impl Deadlines {
         }
     }
 
-    /// The last day where the case is special.
-    pub fn special(&self, term: Term, policy: &str, since: Date, calendar: &Calendar) -> Deadline {
-        let span = self.span(term, policy);
-        calendar.working_days_after(since, span.days.saturating_add(span.special))
-    }
-
     /// What runs for an application now.
     pub fn running(&self, claim: &Claim, calendar: &Calendar) -> Vec<(Term, Deadline)> {
         let decided = claim.decided.filter(|_| claim.delivered.is_none());
@@ -126,12 +118,10 @@ mod tests {
     }
 
     #[test]
-    fn a_special_case_has_more_time() {
+    fn a_decision_is_due_after_working_days() {
         let since = Date::parse("2026-02-10").unwrap();
         let (deadlines, calendar) = (Deadlines::shipped(), Calendar::shipped());
         let usual = deadlines.of(Term::Decision, "x", since, calendar);
-        let special = deadlines.special(Term::Decision, "x", since, calendar);
         assert_eq!(usual.day.to_string(), "2026-03-30");
-        assert_eq!(special.day.to_string(), "2026-04-21");
     }
 }
