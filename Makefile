@@ -168,7 +168,7 @@ FAULTS := SEED=$(SEED) $(CARGO) test $(TARGETS) --test faults -- --ignored --noc
 faults: program ## Kills, cuts, slow disks and wrong clocks, each at least once; SEED=n repeats an order
 	@HEARTH_FAULTS_S=180 $(FAULTS) fault_after_fault
 
-faults-long: program $(VENV)/.ready ## The same for half an hour, then 200 kills of the leader; writes its section of docs/figures.md
+faults-long: program $(VENV)/.ready ## The same for half an hour, then 200 kills of the leader
 	@HEARTH_FAULTS_S=1800 $(VENV)/bin/python benches/figures.py faults \
 		--rust "sh -c '$(FAULTS) >&2 && cd $(TARGET)/faults && cat table.md kills.md'"
 
@@ -283,7 +283,7 @@ benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready $(TREE_PEE
 	@deploy/peers/fetch-serving
 	@$(CARGO) build --release $(BENCHES) --bin hearth
 
-bench: benchmarks ## Run the benchmarks of docs/figures.md but the long ones, and write it; bench-NAME runs one
+bench: benchmarks ## Run the benchmarks of docs/figures.md, and write it; bench-NAME runs any one
 	@$(MEASURE) $(filter serving,$(MAKECMDGOALS))
 
 bench-%: benchmarks

@@ -1,4 +1,4 @@
-"""Runs benchmarks. Each replaces its own section of docs/figures.md, which names its commit and machine."""
+"""Runs benchmarks and prints their results. Those that docs/figures.md shows also replace their sections of it."""
 
 import argparse
 import json
@@ -21,13 +21,15 @@ SIZE_VARIABLES = {f"HEARTH_{name}"
 # Steal time is reported from this share on, if a benchmark has used so many ticks of 10 ms.
 STEAL_SHARE_MIN = 0.05
 TICKS_MIN = 1000
+STEAL = "The hypervisor withheld"
 # A section is recognised by this sentence.
 RUN = "Run it with `make {}`."
 HEADER = """<!-- Written by `make bench`. Edit the methods in benches/benchmarks.toml. -->
 # Figures
 
 Clients, nodes and peers share the machine, and the nodes ask for huge pages. A floor is a baseline that does the least
-possible work; ratios vary less between runs than times do. See [how to run the benchmarks](../benches/README.md).
+possible work; ratios vary less between runs than times do. Each command prints more than this page shows, and
+[the other benchmarks](../benches/README.md) only print.
 """
 
 
@@ -36,13 +38,13 @@ class Benchmark:
     title: str
     method: str
     script: str = ""
-    # A long run has a make target of its own, and `make bench` leaves it out.
+    # A long run has a make target of its own.
     target: str = ""
-    build: str = "release"
-    # One that only serves to tune a part prints its figures, and `make bench` leaves it out.
-    on_page: bool = True
     baselines: dict[str, list[str]] = field(default_factory=dict)
-    # A regular expression for the printed lines that the page leaves out.
+    # A regular expression for the beginning of the printed tables and paragraphs that the page shows. A benchmark
+    # without one only prints, and `make bench` leaves it out.
+    show: str = ""
+    # The same for the rows that the page leaves out of those tables.
     omit: str = ""
 
 
@@ -75,7 +77,7 @@ def steal_note(before: tuple[int, int], after: tuple[int, int]) -> str:
     wanted, withheld = after[0] - before[0], after[1] - before[1]
     if wanted < TICKS_MIN or withheld < STEAL_SHARE_MIN * wanted:
         return ""
-    return f"\n\nThe hypervisor withheld {100 * withheld / wanted:.0f} % of the processor time during this benchmark."
+    return f"\n\n{STEAL} {100 * withheld / wanted:.0f} % of the processor time during this benchmark."
 
 
 def duration(ns: float) -> str:
@@ -105,6 +107,13 @@ def markdown(output: list[str]) -> str:
     return "\n\n".join(filter(None, blocks))
 
 
+def excerpt(benchmark: Benchmark, figures: str) -> str:
+    """The part of a benchmark's figures that the page shows."""
+    blocks = (block for block in figures.split("\n\n") if re.match(f"{benchmark.show}|{STEAL}", block))
+    lines = "\n\n".join(blocks).split("\n")
+    return "\n".join(line for line in lines if not (benchmark.omit and re.match(benchmark.omit, line)))
+
+
 def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
     """Runs a benchmark and shows its output. Returns its figures, or nothing if it failed."""
     with tempfile.TemporaryDirectory() as folder:
@@ -113,14 +122,15 @@ def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
             for line in process.stdout or ():
                 print(line, end="", flush=True)
-                if not (benchmark.omit and re.match(benchmark.omit, line)):
-                    output.append(line)
+                output.append(line)
         if process.returncode:
             return ""
         if table := criterion_table(Path(folder), benchmark.baselines):
             print(table)
-        figures = table or markdown(output)
-        return figures and figures + steal_note(before, processor_ticks())
+        figures, note = table or markdown(output), steal_note(before, processor_ticks())
+        if note:
+            print(note.strip())
+        return figures and figures + note
 
 
 def without_goals(section: str) -> str:
@@ -151,13 +161,13 @@ def summary(sections: dict[str, str]) -> str:
 def write_section(benchmarks: dict[str, Benchmark], name: str, commit: str, figures: str) -> None:
     """The other sections stay as they are, with the method by which they were measured."""
     _, *old = PAGE.read_text("utf-8").split("\n## ")
-    runs = {each: RUN.format(make_target(each, benchmark)) for each, benchmark in benchmarks.items()}
+    runs = {each: RUN.format(make_target(each, benchmark)) for each, benchmark in benchmarks.items() if benchmark.show}
     sections = {other: text for text in old for other, run in runs.items() if run in text}
     sections[name] = "\n\n".join([
         benchmarks[name].title,
         f"{benchmarks[name].method} {runs[name]}",
-        figures or "**This benchmark failed**, so it has no figures.",
-        f"Measured with a {benchmarks[name].build} build of commit {commit} on {machine()}.\n",
+        excerpt(benchmarks[name], figures) or "**This benchmark failed**, so it has no figures.",
+        f"Measured with a release build of commit {commit} on {machine()}.\n",
     ])
     ordered = (without_goals(sections[each]) for each in benchmarks if each in sections)
     PAGE.write_text("\n## ".join([HEADER + summary(sections), *ordered]), "utf-8")
@@ -165,7 +175,7 @@ def write_section(benchmarks: dict[str, Benchmark], name: str, commit: str, figu
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", help="the benchmarks to run; by default all but the long ones")
+    parser.add_argument("names", nargs="*", help="the benchmarks to run; by default those of the page")
     parser.add_argument("--rust", type=shlex.split, required=True, help="the command for benchmarks without a script")
     parser.add_argument("--args", type=shlex.split, default=[], help="arguments for the benchmark")
     options = parser.parse_args()
@@ -180,16 +190,16 @@ def main() -> None:
     # For a script that measures one of its rows in main.rs.
     os.environ["HEARTH_BENCHES"] = shlex.join(options.rust)
     failed = []
-    for name in options.names or [name for name, each in benchmarks.items() if each.on_page and not each.target]:
+    for name in options.names or [name for name, each in benchmarks.items() if each.show]:
         benchmark = benchmarks[name]
-        print(f"\n== {name}: {benchmark.title}", flush=True)
+        print(f"\n== {name}: {benchmark.title}\n\n{benchmark.method}\n", flush=True)
         command = options.rust
         if benchmark.script:
             command = [sys.executable, "-m", f"benches.{Path(benchmark.script).stem}", os.environ["HEARTH_BIN"]]
         figures = measure(name, benchmark, command + options.args)
-        if not figures:
+        if not figures or (benchmark.show and not excerpt(benchmark, figures)):
             failed.append(name)
-        if benchmark.on_page and not is_trial:
+        if benchmark.show and not is_trial:
             if source_commit() != commit:
                 sys.exit(f"the checkout changed while {name} ran, so its result is not stored")
             write_section(benchmarks, name, commit, figures)

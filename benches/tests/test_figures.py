@@ -16,10 +16,10 @@ FILES = {
     ".gitignore": "__pycache__",
     PAGE: "old",
     "benches/benchmarks.toml": """
-        plain = { title = "Plain", method = "First method." }
-        timed = { title = "Timed", method = "Second method.", baselines = { "g/1500" = ["g/500"] } }
-        python = { title = "Python", method = "Third method.", script = "script.py" }
-        long = { title = "Long", method = "Fourth method.", target = "overnight", build = "debug" }
+        plain = { title = "Plain", method = "First method.", show = "." }
+        timed = { title = "Timed", method = "Second method.", show = ".", baselines = { "g/1500" = ["g/500"] } }
+        python = { title = "Python", method = "Third method.", show = ".", script = "script.py" }
+        long = { title = "Long", method = "Fourth method.", target = "overnight" }
     """,
     "benches/script.py": "import sys; print('measured', sys.argv[1])",
     "rust.sh": r"""
@@ -92,13 +92,24 @@ def test_a_run_replaces_only_its_own_section():
     assert again == python.replace(first, head()).replace("method.", "way.").replace("Python", "Script")
 
 
-def test_a_long_run_is_made_only_by_name_and_its_section_is_kept():
+def test_a_benchmark_that_the_page_does_not_show_runs_only_by_name_and_prints_its_method():
     assert "`make overnight`" in bench("long", FAILS="long").stderr
-    bench("long")
-    _, long = PAGE.read_text().split("\n## ")
-    assert "`make overnight`" in long and "a debug build" in long and "| 1 |" in long
+    printed = bench("long").stdout
+    assert "Fourth method." in printed and "| 1 |" in printed
+    assert PAGE.read_text() == "old"
     assert bench(FAILS="long").returncode == 0
-    assert PAGE.read_text().split("\n## ")[-1] == long
+
+
+def test_the_page_takes_only_what_it_is_told_to_show_and_the_rest_is_printed() -> None:
+    listed = Path("benches/benchmarks.toml")
+    text = listed.read_text()
+    listed.write_text(text.replace('show = "." }', "show = 'before|. a', omit = '. 1' }"))
+    commit()
+    assert "| 1 |\nafter" in bench("plain").stdout
+    assert "before\n\n| a |\n|---|\n\nMeasured with" in PAGE.read_text()
+    listed.write_text(text.replace('show = "." }', "show = 'renamed' }"))
+    commit()
+    assert bench("plain").returncode == 1 and "failed" in PAGE.read_text()
 
 
 def test_a_changed_workload_or_checkout_stores_nothing():
@@ -125,6 +136,14 @@ def test_steal_time_is_reported_where_it_matters():
     steal_note = runpy.run_path(str(BENCHES / "figures.py"))["steal_note"]
     assert "withheld 25 %" in steal_note((1000, 900), (5000, 1900))
     assert steal_note((0, 0), (4000, 100)) == steal_note((0, 0), (100, 50)) == ""
+
+
+def test_the_page_has_the_shown_benchmarks_with_their_methods() -> None:
+    listed = tomllib.loads((BENCHES / "benchmarks.toml").read_text("utf-8"))
+    shown = [keys for keys in listed.values() if "show" in keys]
+    _, *sections = (BENCHES.parent / PAGE).read_text("utf-8").split("\n## ")
+    for keys, section in zip(shown, sections, strict=True):
+        assert section.startswith(f"{keys['title']}\n\n{keys['method']}")
 
 
 def test_the_page_opens_with_every_row_of_the_summary_and_has_no_goals():
