@@ -13,6 +13,7 @@ mod feeds;
 mod forgotten;
 mod lives;
 mod older;
+mod released;
 mod state;
 mod subsidies;
 mod views;
