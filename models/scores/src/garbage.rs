@@ -1,13 +1,13 @@
 //! What garbage does to stored scores and views: nothing, but a refusal.
 
-use crate::newest_scores::NewestScores;
+use crate::old_scores::OldScores;
 use crate::{ScoreRecord, Views};
 use fuzz::{Said, Target, at_the_door};
 
 fn scores(input: &[u8]) -> Said {
-    let scores: NewestScores = postcard::from_bytes(input).map_err(at_the_door)?;
+    let scores: OldScores = postcard::from_bytes(input).map_err(at_the_door)?;
     let bytes = postcard::to_stdvec(&scores).unwrap();
-    let again: NewestScores = postcard::from_bytes(&bytes).unwrap();
+    let again: OldScores = postcard::from_bytes(&bytes).unwrap();
     assert!(postcard::to_stdvec(&again).unwrap() == bytes);
     Ok(())
 }
@@ -23,7 +23,7 @@ fn views(input: &[u8]) -> Said {
 
 #[test]
 fn stored_scores_are_read_or_refused() {
-    let mut scores = NewestScores::default();
+    let mut scores = OldScores::default();
     for (at, resident) in ["r2", "r1", "居民", "r1"].into_iter().enumerate() {
         scores.put(&ScoreRecord {
             resident_key: resident.to_owned(),
@@ -39,7 +39,7 @@ fn stored_scores_are_read_or_refused() {
             alert: None,
         });
     }
-    let examples = [scores, NewestScores::default()];
+    let examples = [scores, OldScores::default()];
     let examples = examples.iter().map(|scores| postcard::to_stdvec(scores).unwrap());
     Target::new("stored scores", self::scores).taking(examples).run();
 }

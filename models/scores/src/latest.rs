@@ -1,6 +1,6 @@
 //! The latest score of every entity by every model, from level 8 on. Reasons are in the table `score` only.
 
-use crate::newest_scores::{NewestScore, Said};
+use crate::newest_score::{Label, NewestScore};
 use crate::{Basis, EntityScore, ScoreBatch};
 use schema::{At, Changes, EntityKind, Keyed};
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ pub struct LatestScores {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct ModelScores {
     /// One for each version and band that has occurred.
-    labels: Vec<(EntityKind, Said)>,
+    labels: Vec<(EntityKind, Label)>,
     scores: Keyed<Stored>,
 }
 
@@ -38,13 +38,13 @@ impl ModelScores {
         let (kind, label) = self.labels.get(stored.label as usize)?;
         Some((
             *kind,
-            NewestScore::new(
+            NewestScore {
                 label,
-                stored.score.into(),
-                stored.read_index,
-                stored.scored_us,
-                stored.basis,
-            ),
+                score: stored.score.into(),
+                read_index: stored.read_index,
+                scored_us: stored.scored_us,
+                basis: stored.basis,
+            },
         ))
     }
 
@@ -55,7 +55,7 @@ impl ModelScores {
         known.unwrap_or_else(|| {
             let [model, version, model_sha256, band] =
                 [model, version, sha256, band].map(str::to_owned);
-            self.labels.push((kind, Said { model, version, model_sha256, band }));
+            self.labels.push((kind, Label { model, version, model_sha256, band }));
             self.labels.len() - 1
         }) as u32
     }

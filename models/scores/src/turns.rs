@@ -1,6 +1,7 @@
 //! What the leader's scorer found. Results are replicated, computation is not.
 
-use crate::newest_scores::{NewestScore, NewestScores};
+use crate::newest_score::NewestScore;
+use crate::old_scores::OldScores;
 use crate::{EntityScore, LatestScores, ScoreBatch};
 use features::Store;
 use imbl::OrdSet;
@@ -48,7 +49,7 @@ struct Turn {
 /// The newest score by resident and model, and who is waiting to be scored again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Scores {
-    latest: NewestScores,
+    latest: OldScores,
     /// By the resident's slot in the features.
     turns: Paged<Turn>,
     /// Slots of whom only a recording has spoken since their last score: nobody is told of the next one.
@@ -93,7 +94,7 @@ impl Scores {
     pub fn latest(&self, entity: &str, model: &str) -> Option<NewestScore<'_>> {
         match &self.all {
             Some(all) => all.get(entity, model),
-            None => self.latest.get(entity, model),
+            None => self.latest.of(entity).find(|it| it.model() == model),
         }
     }
 
@@ -145,8 +146,7 @@ impl Scores {
         let mut alarming = Vec::new();
         for score in scores {
             // The same vector under the same model says nothing new.
-            let old = self.latest.get(&score.resident_key, &score.model);
-            if old.is_some_and(|old| old.is_of(&score.feature_hash, &score.model_sha256)) {
+            if self.latest.has(&score) {
                 continue;
             }
             changes.append("risk_score", score.clone().into_row(at.index, None));
