@@ -40,7 +40,7 @@ pub(crate) async fn agree(replica: Arc<Replica>) {
     let (mut leads_since, mut can_finish_since) = (None, None);
     loop {
         let level = replica.machine().read().level();
-        if level >= Level::INTEGRITY
+        if level.is_writable()
             && let Err(error) = Box::pin(replica.raft().require_identity()).await
         {
             tracing::debug!(%error, "the cluster has no identity yet");
@@ -49,11 +49,11 @@ pub(crate) async fn agree(replica: Arc<Replica>) {
         let next = replica.next_level().filter(|_| leads);
         leads_since = leads.then(|| leads_since.unwrap_or_else(Instant::now));
         can_finish_since = next.map(|_| can_finish_since.unwrap_or_else(Instant::now));
-        let command = if level < Level::V1 {
-            leads_since.and_then(|since| replica.first_agreement(level, since.elapsed()))
-        } else {
+        let command = if level.is_writable() {
             let is_settled = can_finish_since.is_some_and(|since| since.elapsed() >= SETTLE);
             next.filter(|_| is_settled).map(Command::AgreeOn)
+        } else {
+            leads_since.and_then(|since| replica.first_agreement(level, since.elapsed()))
         };
         if let Some(command) = command {
             match replica.propose(&command).await {
@@ -61,14 +61,14 @@ pub(crate) async fn agree(replica: Arc<Replica>) {
                 Err(error) => tracing::debug!(%error, "the agreement was not committed"),
             }
         }
-        tokio::time::sleep(if level < Level::V1 { LOOK_AT_FIRST } else { LOOK }).await;
+        tokio::time::sleep(if level.is_writable() { LOOK } else { LOOK_AT_FIRST }).await;
     }
 }
 
 /// Says in the log what to do about members that are too old, whenever they change.
 pub(crate) async fn report_old_members(replica: Arc<Replica>) {
     let mut reported = None;
-    while replica.machine().read().level() < Level::V1 {
+    while !replica.machine().read().level().is_writable() {
         let advice = replica.advice_on_old_members();
         if let Some(advice) = advice.as_ref().filter(|it| reported.as_ref() != Some(*it)) {
             tracing::error!("{advice}");
@@ -109,7 +109,7 @@ impl Replica {
     /// Why nothing can be written yet, until the cluster's first agreement.
     pub fn awaited_agreement(&self) -> Option<String> {
         let level = self.machine().read().level();
-        (level < Level::V1).then(|| {
+        (!level.is_writable()).then(|| {
             let advice = self.advice_on_old_members();
             advice.unwrap_or_else(|| "the nodes have not agreed yet on what is written".to_owned())
         })
@@ -134,7 +134,7 @@ impl Replica {
             Ok::<(), raft::Error>(())
         };
         tokio::time::timeout(FOUND, known).await.unwrap_or_else(|_| {
-            if self.machine().read().level() >= Level::V1 {
+            if self.machine().read().level().is_writable() {
                 return Err(raft::Error::Refused(UPGRADING.to_owned()));
             }
             // Senders retry these, and try other nodes.

@@ -5,7 +5,7 @@ use crate::replica::Replica;
 use schema::At;
 use schema::personal::Erasure;
 use schema::retention::DataKind;
-use state::{Command, Level, Reply, State};
+use state::{Command, Reply, State};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use warehouse::Warehouse;
@@ -103,8 +103,8 @@ pub(crate) fn repeat(
         amend(warehouse, state)
     };
     for erasure in erasures {
-        if state.level() < Level::PRIVACY {
-            apply(state, Command::AgreeOn(Level::PRIVACY))?;
+        if let Some(agreement) = state::agreement_for_erasure(state) {
+            apply(state, agreement)?;
         }
         let stays = match state.erasures().get(&erasure.key) {
             Some(known) if known.time_us >= erasure.time_us => continue,

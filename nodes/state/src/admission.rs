@@ -1,9 +1,10 @@
 //! Whether an event is new, a retry, or another event under an id that was used before.
 
+use super::State;
 use super::dedup::{fingerprint, with_content};
 use super::doubts::UNSET_CLOCK_US;
 use super::lookahead::Coming;
-use super::{Level, State};
+use crate::migrate::old;
 use rules::{is_replay, is_undated};
 use schema::calendar::{HOUR_US, MINUTE_US};
 use schema::event::ID_BYTES_MAX;
@@ -28,7 +29,7 @@ pub(crate) fn admit(
     coming: Coming,
 ) -> Admission {
     let key = coming.key;
-    if state.level < Level::INTEGRITY {
+    if old::DEDUPLICATES_BY_ID.applies(state.level) {
         return if state.dedup.admit_key(key) { Admission::New } else { Admission::Duplicate };
     }
     let period = retry_period(state, event, kind);
@@ -69,7 +70,8 @@ fn retry_period(state: &State, event: &EventRef<'_>, kind: Kind) -> Option<i64> 
     let is_received = event.has(marks::RECEIVED);
     let has_clock = !is_received && event.event_time_us > state.clock_us - UNSET_CLOCK_US;
     let is_identified = || {
-        let delivery = marks::Delivery::of(event).filter(|_| state.level >= Level::DEVICES);
+        let delivery =
+            marks::Delivery::of(event).filter(|_| !old::IGNORES_TRANSPORT.applies(state.level));
         delivery.is_some_and(|it| is_received || it == marks::Delivery::Identified)
     };
     if has_clock || is_identified() || is_replay(event) || event.has(marks::BACKLOG) {

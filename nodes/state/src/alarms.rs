@@ -1,9 +1,10 @@
 //! Every alarm ends in one recorded result: a case, a hold by a silence, or a fault of its device or source. This is
 //! decided here for all transports, and each result is a row of `alarm_result`.
 
+use crate::State;
 use crate::doubts::Doubt;
 use crate::findings::SeenFrom;
-use crate::{Level, State};
+use crate::migrate::old;
 use imbl::OrdMap;
 use rules::{Alarm, Spot, Verdict, What, is_replay};
 use schema::calendar::MINUTE_US;
@@ -104,7 +105,7 @@ impl<'a> Pending<'a> {
         doubt: Doubt,
     ) -> Option<Self> {
         let conditions = &state.monitor.conditions;
-        if state.level < Level::V2
+        if old::NO_ALARM_RESULTS.applies(state.level)
             || !conditions.plan().may_be_alarm(kind, event.value)
             || is_replay(event)
             || event.has(marks::BACKLOG)

@@ -7,7 +7,8 @@ use super::lookahead::{AHEAD, Lookahead};
 use super::pauses;
 use super::subsidies::{Subsidies, reply};
 use super::{Checks, Command, Dedup, Level, Once, Recent, Reply};
-use super::{check_in, privacy, samples};
+use super::{check_in, migrate, privacy, samples};
+use crate::migrate::old;
 use access::Access;
 use cases::Cases;
 use features::Store;
@@ -63,7 +64,7 @@ pub struct State {
 impl State {
     /// The state before a log's first entry. It has no level until the log gives it one.
     pub fn new() -> Self {
-        Self {
+        let mut state = Self {
             applied: 0,
             clock_us: 0,
             level: Level::default(),
@@ -94,13 +95,15 @@ impl State {
             touches: Vec::new(),
             check_due: false,
             views_changed: false,
-        }
+        };
+        migrate::set_old_rules(&mut state);
+        state
     }
 
     /// A new cluster's state at the current level, for tests and benchmarks. Its first entry is still to come.
     pub fn founded() -> Self {
         let mut state = Self::new();
-        state.found(At { index: 0, term: 0, time_us: 0 }, Level::NEWEST);
+        migrate::found(&mut state, At { index: 0, term: 0, time_us: 0 }, Level::NEWEST);
         state.changes = Changes::default();
         state
     }
@@ -118,7 +121,10 @@ impl State {
         let mut only_events = true;
         self.changes.begin_entry();
         self.touches.clear();
-        if commands.is_empty() && at.time_us < self.clock_us && self.level >= Level::V2 {
+        if commands.is_empty()
+            && at.time_us < self.clock_us
+            && !old::TIME_NEVER_GOES_BACK.applies(self.level)
+        {
             crate::set_back::apply(self, at);
         }
         self.clock_us = self.clock_us.max(at.time_us);
@@ -166,7 +172,7 @@ impl State {
         crate::positions::after_entry(self);
         check_in::after_entry(self, at);
         crate::derived_rows::update(self, at);
-        if std::mem::take(&mut self.views_changed) && self.level >= Level::STREAM_SCORING {
+        if std::mem::take(&mut self.views_changed) && !old::NO_BACKFILL.applies(self.level) {
             self.features.plan_backfill(at.index, self.events_total > 0);
         }
         self.hash = link.finish();
@@ -275,7 +281,7 @@ impl State {
                 self.write_cases(|it| it.end_silence_early(at, &id, (&actor, &reason))).into()
             }
             Command::RecordScores { residents, read_index, scores } => {
-                self.record_scores(at, &residents, read_index, scores);
+                migrate::record_scores(self, at, &residents, read_index, scores);
                 Reply::Done
             }
             Command::StoreScores(batch) => {
@@ -293,9 +299,10 @@ impl State {
                 report.verdict.footprint = Some(footprint);
                 self.scoring.report_model(at, *report, changes).into()
             }
-            Command::StepModel(step) => {
-                self.scoring.step_model(at, &step, self.level >= Level::DEVICES, changes).into()
-            }
+            Command::StepModel(step) => self
+                .scoring
+                .step_model(at, &step, !old::UNRECORDED_REVIVALS.applies(self.level), changes)
+                .into(),
             Command::AssignModel { purpose, model, actor, reason } => {
                 self.scoring.assign(at, purpose, [&model, &actor, &reason], changes).into()
             }
@@ -346,11 +353,11 @@ impl State {
                 Reply::Done
             }
             Command::Found(level) => {
-                self.found(at, level);
+                migrate::found(self, at, level);
                 Reply::Done
             }
             Command::AgreeOn(level) => {
-                self.agree_on(at, level);
+                migrate::agree_on(self, at, level);
                 Reply::Done
             }
             Command::SetFeedReading { feed, reading } => {
@@ -358,7 +365,7 @@ impl State {
             }
             // An older program may have logged and refused this text.
             Command::PushPolicy { text, .. }
-                if self.level < Level::BENEFITS
+                if old::REFUSES_EXTENDED_POLICIES.applies(self.level)
                     && policies::Policy::parse(&text).is_ok_and(|it| it.is_extended) =>
             {
                 Reply::Refused(Refusal::Precondition("upgrade all nodes first".to_owned()))

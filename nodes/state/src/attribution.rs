@@ -1,7 +1,8 @@
 //! Whose a body reading is, and whom its case names.
 
+use super::State;
 use super::findings::SeenFrom;
-use super::{Level, State};
+use crate::migrate::old;
 use cases::{EVERYBODY, Raise};
 use rules::{Signal, WearerChange};
 use schema::table::Cell;
@@ -48,7 +49,8 @@ impl Filing {
 
 #[inline]
 pub(crate) fn is_body(state: &State, kind: Kind) -> bool {
-    state.level >= Level::ATTRIBUTION && state.features.kinds().subject(kind) == Subject::Body
+    !old::READINGS_BELONG_TO_HOMES.applies(state.level)
+        && state.features.kinds().subject(kind) == Subject::Body
 }
 
 /// Whether a device has sent body readings, which makes a model's finding about it one about its wearer.
@@ -62,7 +64,7 @@ pub(crate) fn is_air_pressure(state: &State, event: &EventRef<'_>, kind: Kind) -
     /// That at a height of 5,500 m.
     const LEAST_PA: f64 = 50_000.0;
     kind == Kind::Pressure
-        && state.level >= Level::DEVICES
+        && !old::AIR_PRESSURE_IS_MOVEMENT.applies(state.level)
         && event.value >= LEAST_PA
         && measures_body(state, event.device_id)
 }
@@ -109,7 +111,7 @@ pub(crate) fn filing_of_body(state: &State, device: &str, kind: &str) -> Filing 
     let of_home = state.cases.alerts.open_for(kind, dwelling);
     let goes_on = of_home.is_some_and(|open| open.devices.iter().any(|it| it == device));
     // A case that is still open from before a move or a handover names another door or person.
-    let moved = wearer.filter(|_| state.level >= Level::DEVICES);
+    let moved = wearer.filter(|_| !old::CASES_STAY_AFTER_A_MOVE.applies(state.level));
     let own = moved.and_then(|it| state.cases.alerts.open_for(kind, it));
     let has_old_door = own.is_some_and(|open| open.dwelling_id != dwelling);
     let has_old_wearer = moved.zip(of_home).is_some_and(|(wearer, open)| {

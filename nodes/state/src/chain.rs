@@ -3,6 +3,7 @@
 //! It is against accidents. What must show a forgery, the ledger and the access log, has a chain of its own.
 
 use super::{Level, sha256};
+use crate::migrate::old;
 use ring::digest::Context;
 use xxhash_rust::xxh3::xxh3_128;
 
@@ -18,7 +19,7 @@ impl Link {
         let mut hash = sha256::begin();
         hash.update(before);
         hash.update(&index.to_le_bytes());
-        Self { hash, is_of_digests: level >= Level::DIGESTS }
+        Self { hash, is_of_digests: !old::HASHES_WHOLE_COMMANDS.applies(level) }
     }
 
     pub(super) fn take(&mut self, command: &[u8], reply: &[u8]) {
@@ -53,8 +54,8 @@ mod tests {
         };
         let of_bytes = "493d992572dd213de7f93b3dac4a12c160aebe0e09fab5e97a9da480c7f830ac";
         let of_digests = "0cbe8f31a993bf7d2fbe327fc5a761b38d847ed1603e8513380d9166f9e553d6";
-        let levels = [Level(0), Level::LAKE, Level::DIGESTS];
-        assert_eq!(levels.map(link), [of_bytes, of_bytes, of_digests]);
+        let levels = [Level(0), Level::DIGESTS];
+        assert_eq!(levels.map(link), [of_bytes, of_digests]);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Connects check-ins and new alarms to the events, samples and registers that cases do not know.
 
-use crate::{Level, State, attribution, pauses};
+use crate::migrate::old;
+use crate::{State, attribution, pauses};
 use cases::{Answer, Answered, CheckInPolicy, Linkage, RULES, Report, Uncertain, check_in};
 use schema::calendar::MINUTE_US;
 use schema::table::{Cell, encode_row};
@@ -25,7 +26,7 @@ pub enum CheckInStep {
     ReserveCall { number: String },
     /// Changes the fields of a resident's row of `rescue_note` that are given.
     SetRescueNote { resident: String, texts: [Option<String>; 3], check_in: Option<bool> },
-    /// Takes back a [`Self::ReserveCall`]. It is proposed from [`Level::V2`] on.
+    /// Takes back a [`Self::ReserveCall`]. Version 1.1 cannot read it.
     ReleaseCall { number: String },
 }
 
@@ -115,7 +116,7 @@ impl Seen<'_> {
 
 #[inline]
 pub(crate) fn see(state: &mut State, at: At, seen: &Seen<'_>) {
-    if state.level < Level::DEVICES {
+    if old::NO_CHECK_INS.applies(state.level) {
         return;
     }
     if seen.is_press() {

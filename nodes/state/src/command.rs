@@ -28,7 +28,7 @@ const REPEATABLE: bool = true;
 const ONCE: bool = false;
 
 macro_rules! commands {
-    ($($(#[$doc:meta])* $level:ident $repeat:ident $name:ident $(($($tuple:tt)*))? $({$($fields:tt)*})?,)*) => {
+    ($($(#[$doc:meta])* $repeat:ident $name:ident $(($($tuple:tt)*))? $({$($fields:tt)*})?,)*) => {
         /// Everything that can change the state.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         pub enum Command {
@@ -36,13 +36,11 @@ macro_rules! commands {
         }
 
         /// The position of each command, which is its number in the log.
-        #[allow(dead_code, reason = "the other variants number the one that is read")]
-        enum Position {
+        pub(super) enum Position {
             $($name,)*
         }
 
-        /// By position, the level from which a command may be written.
-        pub(super) const LEVELS: &[Level] = &[$(Level::$level,)*];
+        pub(super) const COMMAND_COUNT: u32 = [$(Position::$name,)*].len() as u32;
 
         impl Command {
             pub fn is_repeatable(&self) -> bool {
@@ -54,147 +52,147 @@ macro_rules! commands {
     };
 }
 
-// A command keeps its position for ever, so new ones go to the end. `FIRST` marks those that are
-// written before the nodes have agreed on `V1`.
+// A command keeps its position for ever, so new ones go to the end. `level.rs` says by the position
+// from which level on it may be written.
 commands! {
-    V1 REPEATABLE IngestEvents { events: Vec<Event> },
+    REPEATABLE IngestEvents { events: Vec<Event> },
     /// Rows of a reference table in the encoding of [`schema::table::encode_row`].
-    V1 ONCE UpsertRows { table: String, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
-    V1 ONCE SetRules(Never),
-    V1 ONCE RegisterModel(Never),
-    V1 ONCE ChangeModel(Never),
+    ONCE UpsertRows { table: String, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
+    ONCE SetRules(Never),
+    ONCE RegisterModel(Never),
+    ONCE ChangeModel(Never),
     /// Scores of these residents from features at `read_index`; who is not scored was not scorable.
-    V1 REPEATABLE RecordScores { residents: Vec<String>, read_index: u64, scores: Vec<ScoreRecord> },
-    V1 ONCE ActOnAlert(Never),
-    V1 ONCE RecordDecision(Box<DecisionRecord>),
+    REPEATABLE RecordScores { residents: Vec<String>, read_index: u64, scores: Vec<ScoreRecord> },
+    ONCE ActOnAlert(Never),
+    ONCE RecordDecision(Box<DecisionRecord>),
     /// Lets the log's clock move, so that timers fire when nothing else happens.
-    FIRST REPEATABLE Tick,
+    REPEATABLE Tick,
     /// Carried out the first time only; a repeat of the same id gets the first answer.
-    V1 REPEATABLE Once { id: u128, command: Box<Self> },
+    REPEATABLE Once { id: u128, command: Box<Self> },
     /// Every node hashes its state as it is after this entry; the voters' word decides.
-    V1 REPEATABLE CheckState { voters: BTreeSet<u64> },
+    REPEATABLE CheckState { voters: BTreeSet<u64> },
     /// What one node held at a check.
-    V1 REPEATABLE ReportState { node: u64, index: u64, digest: Digest },
-    V1 ONCE PushModel(Box<ModelPush>),
+    REPEATABLE ReportState { node: u64, index: u64, digest: Digest },
+    ONCE PushModel(Box<ModelPush>),
     /// What one node found when it validated a version.
-    V1 REPEATABLE ReportModel(Box<ModelReport>),
-    V1 ONCE StepModel(Box<ModelStep>),
+    REPEATABLE ReportModel(Box<ModelReport>),
+    ONCE StepModel(Box<ModelStep>),
     /// What one node has compared in shadow since its last word.
-    V1 ONCE CompareModel { name: String, version: String, compared: Compared },
-    V1 ONCE RecordReview(Box<ReviewRecord>),
+    ONCE CompareModel { name: String, version: String, compared: Compared },
+    ONCE RecordReview(Box<ReviewRecord>),
     /// What became of it, and the groups of whom it is about, by column and value.
-    V1 ONCE RecordOutcome { observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
+    ONCE RecordOutcome { observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
     /// What a node counted of its scores since it last said so.
-    V1 ONCE RecordWatch(Vec<WatchDelta>),
+    ONCE RecordWatch(Vec<WatchDelta>),
     /// What a person does about an alert, with all that can be said of it.
-    V1 ONCE StepCase(Box<CaseStep>),
-    V1 ONCE SetLinkage { linkage: Box<Linkage>, actor: String },
-    V1 ONCE SetRoster { roster: Box<Roster>, actor: String },
+    ONCE StepCase(Box<CaseStep>),
+    ONCE SetLinkage { linkage: Box<Linkage>, actor: String },
+    ONCE SetRoster { roster: Box<Roster>, actor: String },
     /// What became of notices that the leader tried to deliver.
-    V1 REPEATABLE RecordDeliveries(Vec<Delivery>),
-    V1 ONCE DeclareFeed(Box<FeedSpec>),
-    V1 ONCE IngestRows(Never),
-    V1 REPEATABLE RecordDeadLetters(Vec<DeadLetter>),
-    V1 ONCE PushRules(Box<RulePush>),
+    REPEATABLE RecordDeliveries(Vec<Delivery>),
+    ONCE DeclareFeed(Box<FeedSpec>),
+    ONCE IngestRows(Never),
+    REPEATABLE RecordDeadLetters(Vec<DeadLetter>),
+    ONCE PushRules(Box<RulePush>),
     /// A version of a feature view, as TOML.
-    V1 ONCE PushView { text: String, author: String },
-    V1 ONCE RetireView { name: String, version: u32, actor: String },
+    ONCE PushView { text: String, author: String },
+    ONCE RetireView { name: String, version: u32, actor: String },
     /// As [`Self::RecordOutcome`], with the sender's id for it.
-    V1 ONCE RecordNamedOutcome { outcome_id: String, observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
+    ONCE RecordNamedOutcome { outcome_id: String, observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
     /// What people work on or test tells nobody for a time.
-    V1 ONCE BeginSilence(Box<SilenceWanted>),
-    V1 ONCE EndSilence { silence_id: String, actor: String, reason: String },
-    V1 ONCE FeedRows(Never),
+    ONCE BeginSilence(Box<SilenceWanted>),
+    ONCE EndSilence { silence_id: String, actor: String, reason: String },
+    ONCE FeedRows(Never),
     /// Rows of a feed, how many of the same batch were refused at the door, and some of those.
-    V1 ONCE TellRows { feed: String, rows: Vec<ToldRow>, rejected: u32, letters: Vec<DeadLetter> },
+    ONCE TellRows { feed: String, rows: Vec<ToldRow>, rejected: u32, letters: Vec<DeadLetter> },
     /// Every node has said that it understands this much: from here on it may be written and decided by.
-    FIRST REPEATABLE AgreeOn(Level),
+    REPEATABLE AgreeOn(Level),
     /// How other people's tables are read for a feed, in place of what was said before.
-    V1 ONCE SetFeedReading { feed: String, reading: String },
+    ONCE SetFeedReading { feed: String, reading: String },
     /// The text of a subsidy policy, which somebody else has to approve.
-    V1 ONCE PushPolicy { text: String, author: String },
+    ONCE PushPolicy { text: String, author: String },
     /// The text with this digest is in force from now on.
-    V1 ONCE ApprovePolicy { policy: String, digest: String, actor: String },
-    V1 ONCE WithdrawPolicy { policy: String, digest: String, actor: String, reason: String },
+    ONCE ApprovePolicy { policy: String, digest: String, actor: String },
+    ONCE WithdrawPolicy { policy: String, digest: String, actor: String, reason: String },
     /// What happens to an application for a subsidy, and to the grant that comes of it.
-    V1 ONCE StepClaim(Box<ClaimStep>),
+    ONCE StepClaim(Box<ClaimStep>),
     /// What happens to payouts, batches and money that is wanted back.
-    V1 ONCE StepPayout(Box<PayoutStep>),
+    ONCE StepPayout(Box<PayoutStep>),
     /// Somebody eats at a canteen.
-    V1 ONCE DecideMeal(Box<Meal>),
-    V1 ONCE SetCanteenRules { rules: Box<CanteenRules>, actor: String },
+    ONCE DecideMeal(Box<Meal>),
+    ONCE SetCanteenRules { rules: Box<CanteenRules>, actor: String },
     /// What happens to accounts, sign-ins, tokens and roles.
-    V1 ONCE StepAccess(Box<AccessStep>),
+    ONCE StepAccess(Box<AccessStep>),
     /// Who saw whom: written down before the rows leave.
-    V1 ONCE NoteSeen(Vec<Seen>),
+    ONCE NoteSeen(Vec<Seen>),
     /// Nothing says any more who these people are. Answers [`Reply::Upserted`] with how many are new.
-    V1 ONCE Forget { keys: Vec<String>, even_unknown: bool, actor: String, reason: String },
+    ONCE Forget { keys: Vec<String>, even_unknown: bool, actor: String, reason: String },
     /// What happens to a view or a report that an analyst keeps.
-    V1 ONCE StepSaved { step: Box<SavedStep>, by: saved::By },
+    ONCE StepSaved { step: Box<SavedStep>, by: saved::By },
     /// Readings of a closed month are these files from now on.
-    V1 ONCE SealMonth(schema::lake::Seal),
+    ONCE SealMonth(schema::lake::Seal),
     /// How [`Self::IngestEvents`] is written when some events have samples: these follow, each with the position of
     /// its event.
-    V1 REPEATABLE IngestSamples { events: Vec<Event>, samples: Vec<(usize, schema::samples::Samples)> },
-    V1 ONCE DeclareKind(Box<schema::DeclaredKind>),
+    REPEATABLE IngestSamples { events: Vec<Event>, samples: Vec<(usize, schema::samples::Samples)> },
+    ONCE DeclareKind(Box<schema::DeclaredKind>),
     /// How long raw samples are kept after their receipt.
-    V1 ONCE SetSampleRetention { seconds: u32 },
+    ONCE SetSampleRetention { seconds: u32 },
     /// A step of the backfill that started at log index `through`.
-    V1 REPEATABLE Backfill { through: u64, step: features::backfill::Step },
+    REPEATABLE Backfill { through: u64, step: features::backfill::Step },
     /// Scores that calls were answered with.
-    V1 REPEATABLE RecordServed(Vec<scores::ServedScore>),
+    REPEATABLE RecordServed(Vec<scores::ServedScore>),
     /// Scores of entities of any type. It replaces [`Self::RecordScores`].
-    V1 REPEATABLE StoreScores(Box<scores::ScoreBatch>),
+    REPEATABLE StoreScores(Box<scores::ScoreBatch>),
     /// Sets the own district, or loads holidays.
-    V1 ONCE ChangeSetting { change: crate::SettingChange, actor: String },
+    ONCE ChangeSetting { change: crate::SettingChange, actor: String },
     /// Restricts the processing of a person's data, or lifts the restriction.
-    V1 ONCE Restrict { key: String, lift: bool, actor: String, reason: String },
-    V1 ONCE Erase(Box<schema::personal::Erasure>),
+    ONCE Restrict { key: String, lift: bool, actor: String, reason: String },
+    ONCE Erase(Box<schema::personal::Erasure>),
     /// Replaces the file of the same slice by one without the readings erased up to the entry `due`. Without a
     /// file: none is left to replace.
-    V1 ONCE RewriteLake { due: u64, file: Option<schema::lake::LakeFile> },
+    ONCE RewriteLake { due: u64, file: Option<schema::lake::LakeFile> },
     /// The position and the last error of a configured source.
-    V1 REPEATABLE RecordSource { name: String, state: Box<registers::SourceState> },
+    REPEATABLE RecordSource { name: String, state: Box<registers::SourceState> },
     /// Replaces waiting notices by one copy for each channel.
-    V1 REPEATABLE RouteNotices(Vec<cases::Routing>),
-    V1 ONCE StepVault(registers::identities::VaultStep),
+    REPEATABLE RouteNotices(Vec<cases::Routing>),
+    ONCE StepVault(registers::identities::VaultStep),
     /// Declares or drops a column or a table of the site's own.
-    V1 ONCE ChangeSite { change: Box<schema::site::Change>, actor: String },
-    V1 ONCE StepImport(Box<registers::imports::Step>),
-    V1 ONCE StepCasework(Vec<claims::CaseStep>),
+    ONCE ChangeSite { change: Box<schema::site::Change>, actor: String },
+    ONCE StepImport(Box<registers::imports::Step>),
+    ONCE StepCasework(Vec<claims::CaseStep>),
     /// Installs or removes a site's own metric definitions and reports.
-    V1 ONCE StepPack(Box<saved::PackStep>),
-    V1 ONCE StepDesk(Box<crate::DeskStep>),
+    ONCE StepPack(Box<saved::PackStep>),
+    ONCE StepDesk(Box<crate::DeskStep>),
     /// Sets a period, places or releases a hold, or deletes what is due. `by` begins its entry of the audit log.
-    V1 ONCE StepRetention { step: Box<crate::RetentionStep>, by: Box<Seen> },
+    ONCE StepRetention { step: Box<crate::RetentionStep>, by: Box<Seen> },
     /// A district's publications, handovers and answers to offers. `by` begins its entry of the audit log.
-    V1 ONCE StepCity { step: Box<crate::city::CityStep>, by: Box<Seen> },
+    ONCE StepCity { step: Box<crate::city::CityStep>, by: Box<Seen> },
     /// [`Self::StoreScores`] with the basis of each score.
-    V1 REPEATABLE StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
+    REPEATABLE StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
     /// [`Command::DeclareKind`] of a kind whose readings belong to the wearer.
-    V1 ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
-    V1 ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
-    V1 ONCE SetListAnswers { list: String, toml: String },
+    ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
+    ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
+    ONCE SetListAnswers { list: String, toml: String },
     /// Connects a sender with settings that the vault has encrypted. Without settings, it is removed.
-    V1 ONCE SetSender { name: String, sealed: Option<Vec<u8>> },
+    ONCE SetSender { name: String, sealed: Option<Vec<u8>> },
     /// What one node has counted of a source since its last report.
-    V1 ONCE RecordSourceProgress { name: String, progress: Box<registers::SourceProgress> },
+    ONCE RecordSourceProgress { name: String, progress: Box<registers::SourceProgress> },
     /// These covers are in force, which ends the acknowledgement of their loss.
-    V1 REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
+    REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
     /// Somebody accepts that these covers are missing.
-    V1 ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
+    ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
     /// [`Self::ReportModel`] with the memory and time that the node measured.
-    V1 REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
-    V1 ONCE StepCheckIn(Box<crate::CheckInStep>),
+    REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
+    ONCE StepCheckIn(Box<crate::CheckInStep>),
     /// Whether watches are recorded as one event a minute and the samples around suspected impacts.
-    V1 ONCE SetSampleSummaries(bool),
-    V2 REPEATABLE ReportUnreadable(Vec<crate::UnreadableMessage>),
+    ONCE SetSampleSummaries(bool),
+    REPEATABLE ReportUnreadable(Vec<crate::UnreadableMessage>),
     /// [`Self::StepCase`] with the revision of the case on which the step was decided.
-    V2 ONCE StepSeenCase(Box<CaseStep>, u32),
+    ONCE StepSeenCase(Box<CaseStep>, u32),
     /// Begins a new cluster at this level, with the rules and settings of a new one. Any other cluster ignores it.
-    FIRST REPEATABLE Found(Level),
+    REPEATABLE Found(Level),
     /// Rows of a bulk load, of which only the key and the `columns` count, one bit each.
-    V2 ONCE LoadRows { table: String, columns: u64, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
+    ONCE LoadRows { table: String, columns: u64, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
 }
 
 /// What a command answers.

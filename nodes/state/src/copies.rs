@@ -2,9 +2,10 @@
 //!
 //! Equal readings of one origin all count: their sender has given them different ids.
 
+use super::State;
 use super::dedup::with_content;
 use super::doubts::UNSET_CLOCK_US;
-use super::{Level, State};
+use crate::migrate::old;
 use rules::{is_replay, is_undated};
 use schema::{EventRef, Kind, marks};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128_with_seed};
@@ -30,7 +31,7 @@ pub(crate) fn is_copy(state: &mut State, event: &EventRef<'_>, kind: Kind, key: 
     let has_time = !event.has(marks::RECEIVED)
         && !is_undated(event)
         && (event.event_time_us > state.clock_us - UNSET_CLOCK_US || is_replay(event));
-    if state.level < Level::V2
+    if old::COUNTS_COPIES.applies(state.level)
         || !has_time
         || kind == Kind::Heartbeat
         || event.samples.is_some()

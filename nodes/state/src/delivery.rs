@@ -1,8 +1,9 @@
 //! Messages that neither their transport nor a clock identifies. Their events arrive with a hash of the content as
 //! their id, and get a new one here if the order of messages shows that they are no repeat.
 
+use super::State;
 use super::dedup::fingerprint;
-use super::{Level, State};
+use crate::migrate::old;
 use schema::calendar::MINUTE_US;
 use schema::event::REPLAY;
 use schema::marks::{self, Delivery};
@@ -40,7 +41,7 @@ pub(crate) fn identify(
     device: Option<usize>,
 ) -> Option<Identity> {
     let delivery = Delivery::of(event)
-        .filter(|it| *it != Delivery::Identified && state.level >= Level::DEVICES)?;
+        .filter(|it| *it != Delivery::Identified && !old::IGNORES_TRANSPORT.applies(state.level))?;
     let device = device.or_else(|| super::unknown_devices::slot(state, event, kind))?;
     let is_retained = delivery == Delivery::Retained;
     let number = if event.has(marks::RECEIVED) && !is_retained {
@@ -48,7 +49,7 @@ pub(crate) fn identify(
     } else {
         is_change(state, event, kind, device as u32, delivery).then_some(state.events_total)?
     };
-    if state.level >= Level::V2
+    if !old::NO_ALARM_RESULTS.applies(state.level)
         && rules::is_undated(event)
         && !state.monitor.conditions.plan().may_be_alarm(kind, event.value)
     {

@@ -1,6 +1,7 @@
 //! Turns cases and claims into the rows that views read ([`schema::derived`]), from level 8 on.
 
-use crate::{Level, State};
+use crate::State;
+use crate::migrate::old;
 use claims::{Claim, Claims, Outcome, State as ClaimState};
 use registers::Rows;
 use schema::At;
@@ -43,7 +44,7 @@ pub(crate) fn claims_reading<'a>(
     ids
 }
 
-/// Marks every case and claim in memory as changed: for the entry that reaches level 8.
+/// Marks every case and claim in memory as changed: for the entry from which views read them.
 pub(crate) fn seed(state: &mut State) {
     let changes = &mut state.changes;
     changes.cases.extend(state.cases.alerts.iter().map(cases::Alert::to_row));
@@ -55,7 +56,7 @@ pub(crate) fn update(state: &mut State, at: At) {
     let cases = std::mem::take(&mut state.changes.cases);
     let mut claims = std::mem::take(&mut state.subsidies.claims_to_match);
     claims.extend(std::mem::take(&mut state.changes.claims));
-    if state.level < Level::STREAM_SCORING {
+    if old::NO_DERIVED_ROWS.applies(state.level) {
         return;
     }
     for row in cases {

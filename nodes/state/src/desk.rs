@@ -1,7 +1,8 @@
 //! What staff record in the console: calls, handovers, visits, assessments, evacuations and pinned charts. The list
 //! of backups is kept here too.
 
-use crate::{Level, Reply, State, tasks};
+use crate::migrate::old;
+use crate::{Reply, State, tasks};
 use cases::tasks::{Task, TaskRules, TaskStep};
 use cases::{Call, EvacuationStep, Evacuations, Handover, Handovers};
 use imbl::{OrdMap, Vector};
@@ -113,7 +114,9 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
         }
         DeskStep::HandOver(offer) => {
             let known = state.desk.handovers.get(&offer.id);
-            if state.level >= Level::V2 && known.is_some_and(|it| it.cases != offer.cases) {
+            if !old::UNCHECKED_DESK_STEPS.applies(state.level)
+                && known.is_some_and(|it| it.cases != offer.cases)
+            {
                 return Reply::Refused(cases::reused_id());
             }
             state.desk.handovers.offer(at, offer).into()
@@ -148,7 +151,11 @@ pub(crate) fn apply(state: &mut State, at: At, step: DeskStep) -> Reply {
         }
         DeskStep::Evacuate { id, step } => {
             let population = state.registers.rows.population(state.register_day(at.time_us));
-            state.desk.evacuations.step(at, population, &id, step, state.level >= Level::V2).into()
+            state
+                .desk
+                .evacuations
+                .step(at, population, &id, step, !old::UNCHECKED_DESK_STEPS.applies(state.level))
+                .into()
         }
         DeskStep::SavePage { owner, name, page } => {
             state.desk.pages.save(&owner, &name, page).into()
@@ -178,8 +185,8 @@ fn add_record(
         let columns = civil::table(table).map_or(&[][..], |table| table.columns);
         let mut pairs = columns.iter().zip(known.iter().zip(&cells));
         let mut requests = Task::having(state.rows(), "resident_key", resident).into_iter();
-        let has_other_note =
-            state.level >= Level::V2 && requests.any(|it| it.visit_id == key && it.note != note);
+        let has_other_note = !old::UNCHECKED_DESK_STEPS.applies(state.level)
+            && requests.any(|it| it.visit_id == key && it.note != note);
         if !has_other_note
             && pairs.all(|(column, (known, sent))| known == sent || column.name == "as_of")
         {
@@ -190,7 +197,9 @@ fn add_record(
     if state.is_restricted(resident) {
         return Err(Refusal::Precondition("this person's data may only be stored".to_owned()));
     }
-    if state.level >= Level::V2 && meets_the_dead(state, table, resident, &cells) {
+    if !old::UNCHECKED_DESK_STEPS.applies(state.level)
+        && meets_the_dead(state, table, resident, &cells)
+    {
         return Err(Refusal::Precondition(
             "this person is recorded as dead: if they are alive, correct their record first"
                 .to_owned(),

@@ -1,7 +1,8 @@
 //! Alarms whose envelope is wrong: why they are doubtful, and whether an old time is a wrong clock.
 
+use super::State;
 use super::findings::SeenFrom;
-use super::{Level, State};
+use crate::migrate::old;
 use rules::is_replay;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::event::{BACKFILL_US, CLOCK_AHEAD_US};
@@ -53,7 +54,7 @@ pub(crate) fn assess(
     compared: Compared,
 ) -> Doubt {
     let (conditions, device) = (&state.monitor.conditions, from.device);
-    let has_results = state.level >= Level::V2;
+    let has_results = !old::NO_ALARM_RESULTS.applies(state.level);
     let is_own_alarm = has_results && kind.device_alarm().is_some() && event.value > 0.0;
     if !(is_own_alarm || conditions.plan().is_alarm(kind, event.value))
         || is_replay(event)

@@ -1,8 +1,9 @@
 //! Where what the machine sees meets what people do: findings become cases, or join, clear and correct
 //! those that are open. The one file that knows both the rules and the cases.
 
+use super::State;
 use super::attribution::{self, Filing};
-use super::{Level, State};
+use crate::migrate::old;
 use cases::{Hazard, RULES, Raise};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
@@ -79,7 +80,9 @@ impl State {
         let behind_us = self.clock_us - event.event_time_us;
         let as_of_now = self.sight_of((event, kind, self.clock_us), from);
         let is_revocation = kind.device_alarm().is_some() && event.value == 0.0;
-        if let Some(sight) = as_of_now.filter(|_| is_revocation && self.level >= Level::V2) {
+        if let Some(sight) =
+            as_of_now.filter(|_| is_revocation && !old::NO_ALARM_RESULTS.applies(self.level))
+        {
             let mut verdicts = Vec::new();
             rules::revoke_late_alarm(&mut self.monitor.conditions, &sight, &mut verdicts);
             self.take_findings(at, verdicts);

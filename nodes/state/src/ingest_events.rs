@@ -9,7 +9,8 @@ use super::doubts::{self, Compared, Doubt};
 use super::findings::SeenFrom;
 use super::last_packets;
 use super::lookahead::{AHEAD, Coming};
-use super::{Level, Recent, Reply, State, Touch};
+use super::{Recent, Reply, State, Touch};
+use crate::migrate::old;
 use crate::unknown_devices::slot as device_slot;
 use features::{DeviceId, LastPacket, Store};
 use registers::{Directory, Hung};
@@ -103,8 +104,9 @@ impl State {
             }
             let Some(mut known) = coming.get(position % AHEAD).copied() else { continue };
             // Checked at the door; an event that slipped past an older door is left out everywhere.
-            let is_known =
-                |kind: &Kind| self.level >= Level::DEVICES || kind.device_alarm().is_none();
+            let is_known = |kind: &Kind| {
+                !old::NO_DEVICE_ALARMS.applies(self.level) || kind.device_alarm().is_none()
+            };
             let Some(kind) = known.kind.filter(is_known) else { continue };
             let identity = super::delivery::identify(self, event, kind, known.device);
             let identified = identity.as_ref().map(|it| it.apply(event));
@@ -126,7 +128,7 @@ impl State {
             let renamed = new_id.as_ref().map(|id| EventRef { event_id: id, ..event.clone() });
             let counted = (renamed.as_ref().unwrap_or(event), kind);
             let doubt = self.compare_event(at, counted, known.device, compared);
-            if self.level >= Level::V2 {
+            if !old::FAULTS_OPEN_AFTER_THE_BATCH.applies(self.level) {
                 // A device's fault opens before the next event's case, however the events were batched.
                 self.watch_rows(at);
             }
@@ -168,14 +170,14 @@ impl State {
         let mut novelty = Novelty::AsSent;
         if !event.attributes.is_empty()
             && event.samples.is_none()
-            && self.level >= Level::INTEGRITY
+            && !old::TRUSTS_EVENTS.applies(self.level)
             && let Some(slot) = device.or_else(|| device_slot(self, event, kind))
         {
             let registers = Directory { rows: &self.registers.rows, store: &self.features };
             novelty =
                 rules::novelty(&mut self.monitor.conditions, slot as u32, kind, event, registers);
         }
-        let is_self_test = self.level >= Level::DEVICES
+        let is_self_test = !old::NO_DEVICE_ALARMS.applies(self.level)
             && event.has(schema::marks::SELF_TEST)
             && (novelty == Novelty::SelfTest
                 || !self.monitor.conditions.plan().is_alarm(kind, event.value));
@@ -272,7 +274,7 @@ impl State {
         let is_unread = alarms::report_unread_field(self, at, event, from);
         let kind = if is_air || is_unread { Kind::Heartbeat } else { kind };
         let (mut seen_as, mut doubt) = (kind, Doubt::Absent);
-        if self.level >= Level::INTEGRITY {
+        if !old::TRUSTS_EVENTS.applies(self.level) {
             doubt = doubts::assess(self, (event, kind), from, compared);
             if is_undated(event) && self.monitor.conditions.plan().is_movement(kind) {
                 seen_as = Kind::Heartbeat;
@@ -390,11 +392,11 @@ impl State {
         let (moved, is_replay) =
             ((at.index, self.monitor.rules.score_interval_us()), is_replay(event));
         // A view may be pushed while a reading waits for its time, and a backfill leaves such readings out.
-        let waits = at_us > self.clock_us && self.level >= Level::STREAM_SCORING;
-        let device = if self.level >= Level::ATTRIBUTION {
-            DeviceId::of(event.device_id)
-        } else {
+        let waits = at_us > self.clock_us && !old::EARLY_READINGS_DO_NOT_WAIT.applies(self.level);
+        let device = if old::READINGS_BELONG_TO_HOMES.applies(self.level) {
             DeviceId::UNKNOWN
+        } else {
+            DeviceId::of(event.device_id)
         };
         let Self { features, registers, places, scoring, touches, .. } = self;
         let mut record = |features: &mut Store, entity, slot: usize| {

@@ -1,8 +1,9 @@
 //! The newest packet of each watch whose stream is summarized. It says whose the samples are that are recorded later,
 //! and becomes the event of the last minute once the watch is quiet.
 
+use crate::State;
 use crate::attribution::Owner;
-use crate::{Level, State};
+use crate::migrate::old;
 use features::LastPacket;
 use schema::{At, EventRef};
 
@@ -16,7 +17,7 @@ pub(crate) fn note(
     (event, at_us): (&EventRef<'_>, i64),
     (dwelling, owner): (Option<String>, Owner),
 ) {
-    if state.level >= Level::V2 {
+    if !old::NO_LAST_PACKETS.applies(state.level) {
         let event = EventRef { samples: None, attributes: Vec::new(), ..*event }.to_event();
         let wearer = if let Owner::Wearer(wearer) = owner { wearer } else { None };
         state

@@ -1,8 +1,9 @@
 //! The one place in which a command that would destroy data meets the legal holds. Retention runs leave out what is
 //! held instead of being refused.
 
+use crate::migrate::old;
 use crate::retention::with_duplicates;
-use crate::{Command, HoldScope, Level, State};
+use crate::{Command, HoldScope, State};
 use claims::{CaseStep, Note};
 use registers::identities::VaultStep;
 use registers::imports::{Operation, Step};
@@ -17,7 +18,7 @@ pub(crate) fn enforce(state: &State, command: &mut Command) -> Result<(), Refusa
         // One with a time was carried out before, and a restore repeats it.
         Command::Erase(erasure) if erasure.time_us == 0 => check_erasable(state, &erasure.key),
         Command::Forget { keys, .. } => keys.iter().try_for_each(|key| check_erasable(state, key)),
-        _ if state.level < Level::ATTRIBUTION => Ok(()),
+        _ if old::NARROW_HOLDS.applies(state.level) => Ok(()),
         Command::StepCasework(steps) => steps.iter().try_for_each(|step| {
             let CaseStep::Note(said, Note::Detach(name), _) = step else { return Ok(()) };
             let claims = &state.subsidies.claims;
@@ -62,20 +63,20 @@ pub(crate) fn enforce(state: &State, command: &mut Command) -> Result<(), Refusa
 
 /// Whether bank files stay beyond their period. Each names many people.
 pub(crate) fn keep_bank_files(state: &State) -> bool {
-    state.level >= Level::ATTRIBUTION
+    !old::NARROW_HOLDS.applies(state.level)
         && check(state, |_| true, |it| it == DataKind::Payments).is_err()
 }
 
 /// Refuses to erase or forget somebody whose data a legal hold covers.
 pub(crate) fn check_erasable(state: &State, key: &str) -> Result<(), Refusal> {
     // The documents and texts of applications would go.
-    let has_claims =
-        state.level >= Level::ATTRIBUTION && state.subsidies.claims.ever_of(key).next().is_some();
+    let has_claims = !old::NARROW_HOLDS.applies(state.level)
+        && state.subsidies.claims.ever_of(key).next().is_some();
     let destroys =
         |kind| HoldScope::Kind(kind).blocks_erasure() || (has_claims && kind == DataKind::Payments);
     // So would the relations of those whose contact this is.
     let mut concerned = vec![key.to_owned()];
-    if state.level >= Level::ATTRIBUTION {
+    if !old::NARROW_HOLDS.applies(state.level) {
         concerned.extend(registers::identities::residents_with_contact(state.rows(), key));
     }
     find(state, |held| concerned.iter().any(|it| is_same(state, held, it)), destroys).map_or(

@@ -1,6 +1,7 @@
 //! Applies absences and outages to the findings of models, and keeps the table `monitoring_pause` for views.
 
-use crate::{DeskStep, Level, State};
+use crate::migrate::old;
+use crate::{DeskStep, State};
 use cases::Raise;
 use registers::{AbsenceStep, Directory};
 use rules::Pause;
@@ -12,7 +13,7 @@ const ROWS_AT_ONCE: usize = 512;
 
 /// Opens the case of a model's finding, unless an absence or an outage explains it.
 pub(crate) fn raise_finding(state: &mut State, at: At, raise: Raise) {
-    if state.level < Level::ATTRIBUTION || finding_counts(state, at, &raise) {
+    if old::NO_PAUSES.applies(state.level) || finding_counts(state, at, &raise) {
         state.write_cases(|cases| cases.raise(at, raise));
     }
 }

@@ -1,6 +1,7 @@
 //! Where an alarm was raised. A position is personal data, and is kept only while its case is open.
 
-use crate::{Level, State};
+use crate::State;
+use crate::migrate::old;
 use schema::{At, EventRef, Kind, marks};
 use serde::{Deserialize, Serialize};
 
@@ -35,11 +36,14 @@ impl Position {
 #[inline]
 pub(crate) fn attach(state: &mut State, at: At, event: &EventRef<'_>, kind: Kind) {
     let plan = state.monitor.conditions.plan();
-    if state.level < Level::DEVICES || !plan.is_alarm(kind, event.value) {
+    if old::NO_POSITIONS.applies(state.level) || !plan.is_alarm(kind, event.value) {
         return;
     }
     let fixed_us = event.attribute(marks::POSITION_TIME).and_then(|it| it.parse::<i64>().ok());
-    let fixed_us = fixed_us.filter(|_| state.level >= Level::V2).unwrap_or(i64::MAX).max(0);
+    let fixed_us = fixed_us
+        .filter(|_| !old::IGNORES_POSITION_TIME.applies(state.level))
+        .unwrap_or(i64::MAX)
+        .max(0);
     let position = Position::of(event).map(|it| Position { at_us: it.at_us.min(fixed_us), ..it });
     if position.is_none() && state.desk.positions.is_empty() {
         return;

@@ -1,6 +1,7 @@
 //! Restriction and erasure of a person, across all parts of the state.
 
-use crate::{Command, Level, State};
+use crate::migrate::old;
+use crate::{Command, State};
 use registers::check_request;
 use schema::lake::{LakeFile, Seal};
 use schema::personal::{ErasedTexts, Erasure};
@@ -78,7 +79,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     }
     entities.extend(state.write_registers(at, |it| it.erase(&erasure, &measuring)));
     erase_entities(state, &entities);
-    if state.level >= Level::V2 {
+    if !old::ERASURE_KEEPS_MENTIONS.applies(state.level) {
         state.write_registers(at, |it| it.blank_mentions(key));
     }
     state.subsidies.claims.dossiers.erase(|it| it == key);
@@ -155,7 +156,9 @@ fn erase_entities(state: &mut State, entities: &[(&str, String)]) {
         }
     }
     let keys: BTreeSet<&str> = entities.iter().map(|(_, key)| key.as_str()).collect();
-    state.ledger.evict(state.level >= Level::ATTRIBUTION, |entity| keys.contains(entity));
+    state
+        .ledger
+        .evict(!old::ERASURE_KEEPS_RECORDS.applies(state.level), |entity| keys.contains(entity));
     // The leader may have read the erased readings already.
     state.views_changed |= state.features.cancel_backfill();
 }

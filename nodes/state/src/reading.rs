@@ -1,6 +1,7 @@
 //! What others may read of the state; only its own entries change it.
 
 use super::{Answers, Checks, Dedup, Digest, Entities, Level, Recent, State, Subsidies};
+use crate::migrate::old;
 use crate::retention;
 use access::Access;
 use cases::Cases;
@@ -208,9 +209,13 @@ impl State {
         self.rows().population(self.register_day(self.clock_us))
     }
 
-    /// The day of a time, for comparing it with a day of death. Older programs compare the day in UTC.
+    /// The day of a time, for comparing it with a day of death.
     pub(crate) fn register_day(&self, at_us: i64) -> i32 {
-        let zone = if self.level >= Level::INTEGRITY { self.zone() } else { &schema::Zone::UTC };
+        let zone = if old::DEATH_DAYS_IN_UTC.applies(self.level) {
+            &schema::Zone::UTC
+        } else {
+            self.zone()
+        };
         i32::try_from(zone.day(at_us)).unwrap_or(i32::MAX)
     }
 
@@ -220,10 +225,12 @@ impl State {
 
     /// What an erasure blanks at the agreed level.
     pub fn erased_texts(&self) -> ErasedTexts {
-        match self.level {
-            level if level >= Level::DEVICES => ErasedTexts::OfDevices,
-            level if level >= Level::ATTRIBUTION => ErasedTexts::OfRecords,
-            _ => ErasedTexts::None,
+        if old::ERASURE_KEEPS_RECORDS.applies(self.level) {
+            ErasedTexts::None
+        } else if old::ERASURE_KEEPS_DEVICE_TEXTS.applies(self.level) {
+            ErasedTexts::OfRecords
+        } else {
+            ErasedTexts::OfDevices
         }
     }
 

@@ -1,6 +1,7 @@
 //! Raw samples and declared kinds: what they change in the store and in the warehouse.
 
-use super::{Level, State};
+use super::State;
+use crate::migrate::old;
 use features::{Cancel, HistoryMark, Recorded};
 use schema::samples::{AXES, Samples};
 use schema::table::Cell;
@@ -16,7 +17,7 @@ const WATCH: &str = "wear";
 
 /// A device whose live samples no model reads has a fault, until one does.
 pub(crate) fn check_reader(state: &mut State, event: &EventRef<'_>, device: u32) {
-    if state.level < Level::V2 {
+    if old::IGNORES_UNREAD_SAMPLES.applies(state.level) {
         return;
     }
     let scoring = &state.scoring;
@@ -39,7 +40,7 @@ pub(crate) fn check_reader(state: &mut State, event: &EventRef<'_>, device: u32)
 
 /// Lets samples age; called before each entry's commands.
 pub(crate) fn advance(state: &mut State, at: At) {
-    if state.level >= Level::STREAM_SCORING
+    if !old::NO_SAMPLES.applies(state.level)
         && let Some(before_us) = state.features.samples_mut().advance(at)
     {
         state.changes.expire_samples(before_us);
@@ -98,7 +99,7 @@ pub(crate) fn record(
     let micros = in_micros(samples.values.as_chunks::<AXES>().0);
     let buffer = state.features.samples_mut();
     let number = buffer.add_acceleration(slot, event.event_time_us, samples.interval_us, &micros);
-    if state.level >= Level::ATTRIBUTION {
+    if !old::NO_SAMPLE_MARKS.applies(state.level) {
         if rules::is_replay(event) {
             buffer.marks.mark_packet(number, HistoryMark::Replay);
         } else if event.has(marks::BACKLOG) {
@@ -142,7 +143,7 @@ pub(crate) fn after_scores(state: &mut State, at: At, batch: &ScoreBatch) {
 /// Remembers a `fall` event of value 0, by which a wearer cancels an impact.
 #[cold]
 pub(crate) fn note_cancel(state: &mut State, at: At, event: &EventRef<'_>) {
-    if state.level >= Level::ATTRIBUTION
+    if !old::NO_SAMPLE_MARKS.applies(state.level)
         && !rules::is_replay(event)
         && let Some(slot) = state.features.find(EntityKind::Device, event.device_id)
     {

@@ -1,38 +1,14 @@
 //! What a model found of somebody becomes a case.
 
+use super::State;
 use super::attribution;
 use super::pauses;
-use super::{Level, State};
 use cases::Raise;
 use schema::{At, EntityKind};
 use scores::{Finding, ScoreBatch, ScoreRecord};
 
 impl State {
     /// Results of the leader's scorer: replicated, where computation is not.
-    pub(crate) fn record_scores(
-        &mut self,
-        at: At,
-        residents: &[String],
-        read_index: u64,
-        scores: Vec<ScoreRecord>,
-    ) {
-        if self.level >= Level::STREAM_SCORING {
-            for score in scores {
-                let region =
-                    self.entities().place(EntityKind::Resident, &score.resident_key).region;
-                let region = region.unwrap_or_default().to_owned();
-                self.store_scores(at, ScoreBatch::of_record(score, region));
-            }
-            return;
-        }
-        let interval_us = self.monitor.rules.score_interval_us();
-        let Self { scoring, features, changes, .. } = self;
-        let scored = (residents, read_index, interval_us);
-        for score in scoring.scores.record(at, scored, scores, features, changes) {
-            self.raise_from_score(at, &score, 0);
-        }
-    }
-
     pub(crate) fn store_scores(&mut self, at: At, mut batch: ScoreBatch) {
         let entity = self.scoring.model(&batch.model, &batch.version).map(|it| &it.entity);
         batch.site_entity = entity.filter(|it| it.starts_with(schema::site::PREFIX)).cloned();
@@ -51,7 +27,7 @@ impl State {
 
     /// One alert for a resident and kind while one is open. Who lives with them has their own: a finding is
     /// about one person, and told to those whom that one lets know.
-    fn raise_from_score(&mut self, at: At, score: &ScoreRecord, event_us: i64) {
+    pub(crate) fn raise_from_score(&mut self, at: At, score: &ScoreRecord, event_us: i64) {
         let dwelling = self.homes().dwelling_of_resident(&score.resident_key).unwrap_or_default();
         let Some(raise) = case_of(score, dwelling.to_owned(), event_us) else { return };
         if self.open_case(&raise.kind, &raise.resident).is_some() {

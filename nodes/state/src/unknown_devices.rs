@@ -1,6 +1,7 @@
 //! Bounds the memory of device ids that no register knows.
 
-use super::{Level, State};
+use super::State;
+use crate::migrate::old;
 use schema::{EntityKind, EventRef, Kind, site};
 
 /// Past this many, a further unknown id gets features and rules only with its first alarm. Its events are still
@@ -15,7 +16,7 @@ pub fn unknown_devices(state: &State) -> usize {
 /// The slot of an event's device, which is made if the bound allows it.
 pub(crate) fn slot(state: &mut State, event: &EventRef<'_>, kind: Kind) -> Option<usize> {
     let plan = state.monitor.conditions.plan();
-    let is_admitted = state.level < Level::DEVICES
+    let is_admitted = old::UNBOUNDED_DEVICES.applies(state.level)
         || unknown_devices(state) < UNKNOWN_DEVICES_MAX
         || plan.may_be_alarm(kind, event.value)
         || state.rows().has("device", event.device_id.as_bytes())

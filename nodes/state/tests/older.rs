@@ -75,7 +75,7 @@ fn rules_that_nobody_has_edited_follow_the_program() {
             let push = Command::PushRules(Box::new(RulePush::new(rules, "li", "")));
             assert_eq!(apply(&mut state, &push), Reply::Done);
         }
-        apply(&mut state, &Command::AgreeOn(Level::DEVICES));
+        apply(&mut state, &Command::AgreeOn(Level::V1));
         assert_eq!(&state.monitor().rules, pushed.unwrap_or(&Rules::default()));
         apply(&mut state, &Command::AgreeOn(Level::V2));
         assert_eq!(state.desk().founded_us, None);
@@ -138,14 +138,13 @@ fn a_log_of_1_1_begins_a_new_cluster_by_its_first_agreement() {
 #[test]
 fn what_is_told_of_a_feed_is_stored_from_its_level_on() {
     let mut state = State::from_reader(&mut stored().as_slice()).unwrap();
-    apply(&mut state, &Command::AgreeOn(Level(1)));
     let before = state.to_bytes().unwrap();
     let has_section = |bytes: &[u8]| bytes.windows(13).any(|each| each == b"feed_readings");
     assert!(!has_section(&before), "a node of the level before would not open it");
 
     let mut state = State::from_reader(&mut before.as_slice()).unwrap();
     assert!(state.to_bytes().unwrap() == before);
-    apply(&mut state, &Command::AgreeOn(Level::FEED_READINGS));
+    apply(&mut state, &Command::AgreeOn(Level::DIGESTS));
     let feed = state.registers().feeds.iter().next().unwrap().spec.feed.clone();
     let text = "[headings]\nresident_key = [\"编号\"]\n";
     assert_eq!(apply(&mut state, &set_reading(&feed, text)), Reply::Done);
@@ -178,7 +177,9 @@ fn a_node_does_not_go_on_behind_what_it_does_not_know() {
     let newer = Level(Level::NEWEST.0 + 1);
     let mut state = State::new();
     let at = At { index: 1, term: 1, time_us: 1 };
-    assert!(state.apply(at, &[Command::AgreeOn(newer).encode()]).is_err());
+    for unknown in [newer, Level(12)] {
+        assert!(state.apply(at, &[Command::AgreeOn(unknown).encode()]).is_err());
+    }
     apply(&mut state, &Command::AgreeOn(Level::NEWEST));
     let mut bytes = state.to_bytes().unwrap();
     let section = b"level\x01\x01\x00\x00\x00";
@@ -196,9 +197,9 @@ fn packs_are_stored_from_their_level_on() {
         Command::StepPack(Box::new(saved::PackStep { name: "own".to_owned(), files, revision, by }))
     };
     let mut state = State::new();
-    apply(&mut state, &Command::AgreeOn(Level::BENEFITS));
+    apply(&mut state, &Command::AgreeOn(Level::PRIVACY));
     assert!(!state.to_bytes().unwrap().windows(6).any(|each| each == b"\x05packs"));
-    apply(&mut state, &Command::AgreeOn(Level::METRICS));
+    apply(&mut state, &Command::AgreeOn(Level::CITY));
     assert_eq!(apply(&mut state, &step(0, "li")), Reply::Done);
     for stale_or_foreign in [step(0, "li"), step(1, "wang")] {
         assert!(matches!(apply(&mut state, &stale_or_foreign), Reply::Refused(_)));
@@ -212,7 +213,7 @@ fn packs_are_stored_from_their_level_on() {
 fn retention_is_stored_from_its_level_on() {
     let kind = schema::retention::DataKind::Scores;
     let command = state::RetentionStep::Set { kind, days: Some(90) }.scheduled();
-    for (level, days) in [(Level::DESK, None), (Level::RETENTION, Some(&90))] {
+    for (level, days) in [(Level::PRIVACY, None), (Level::CITY, Some(&90))] {
         let mut state = State::new();
         apply(&mut state, &Command::AgreeOn(level));
         assert_eq!(apply(&mut state, &command), Reply::Done);
@@ -226,7 +227,7 @@ fn a_districts_part_in_its_city_is_stored_from_its_level_on() {
     let (peer, problem) = ("990102000000".to_owned(), Some("away".to_owned()));
     let step = Box::new(state::city::CityStep::RecordProblem { peer, problem });
     let command = Command::StepCity { step, by: Box::default() };
-    for (level, problems) in [(Level::RETENTION, 0), (Level::CITY, 1)] {
+    for (level, problems) in [(Level::PRIVACY, 0), (Level::CITY, 1)] {
         let mut state = State::new();
         apply(&mut state, &Command::AgreeOn(level));
         assert_eq!(apply(&mut state, &command), Reply::Done);

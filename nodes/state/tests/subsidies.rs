@@ -318,20 +318,20 @@ fn care() -> String {
 }
 
 #[test]
-fn of_two_policies_the_bank_pays_the_higher_one_once_all_nodes_know_of_it() {
-    for (level, lines) in [(Level::SUBSIDIES, 2), (Level::TOGETHER, 1)] {
+fn of_two_policies_the_bank_pays_the_higher_one() {
+    for level in [Level::DIGESTS, Level::NEWEST] {
         let mut office = Office::at(level);
         office.put_into_force(&[POLICY, &care()]);
         office.grants("a1", "old_age");
         office.grants("a2", "care");
-        assert_eq!(office.sent(JUNE_US, "b1", "2026-06"), lines, "{level:?}");
+        assert_eq!(office.sent(JUNE_US, "b1", "2026-06"), 1, "{level:?}");
         let file: String = office.state.subsidies().payouts.file("b1").unwrap().collect();
         assert!(file.contains(",care,2026-06,60.00\r\n"), "{file}");
         let claims = &office.state.subsidies().claims;
         let together = office.state.subsidies().entitlements.together();
         let month = policies::Month::parse("2026-06").unwrap();
         let outdone = claims.is_outdone(claims.get("a1").unwrap(), month, &together);
-        assert_eq!(outdone, level == Level::TOGETHER);
+        assert!(outdone);
         // What both levels stored opens again, and goes on as it was.
         let bytes = office.state.to_bytes().unwrap();
         let again = State::from_reader(&mut bytes.as_slice()).unwrap();
@@ -480,7 +480,7 @@ fn a_move_or_a_funeral_ends_reduced_meals_once_all_nodes_agree() {
     for (table, row, cause) in
         [("resident", moved, "out_of_area"), ("death_case", buried, "deceased")]
     {
-        for (level, cause) in [(Level::INTEGRITY, None), (Level::NEWEST, Some(cause))] {
+        for (level, cause) in [(Level::PRIVACY, None), (Level::NEWEST, Some(cause))] {
             let mut office = Office::at(level);
             office.row(table, &row);
             let [id, canteen, resident] = ["m", "c1", "r1"].map(str::to_owned);

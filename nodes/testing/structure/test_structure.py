@@ -9,6 +9,8 @@ from workspace import CRATES, ROOT, names, output, read
 
 FILE_LINES_MAX = 500
 FILES_OF_A_TYPE_MAX = 8
+# Outside the migrations. Each separates the last release from this program.
+LINES_NAMING_A_LEVEL_MAX = 20
 # Each of these is what its whole crate works on. The numbers may only fall.
 WIDE_TYPES = {("cases", "Writer"): 17, ("rules", "Conditions"): 12, ("state", "State"): 12}
 
@@ -115,6 +117,22 @@ def test_no_test_leaves_a_state_without_a_level():
                     "nodes/state/src/replayed.rs"}
     paths = set(output("git", "grep", "-lwF", "State::new", "--", "*.rs").split()) - replays_logs
     refuse(f"{path}: use State::founded()" for path in paths if not re.search(r"Found\(|AgreeOn\(", read(path)))
+
+
+def test_only_migrations_name_old_levels():
+    past = ("nodes/state/src/migrate/", "nodes/state/src/level.rs")
+    level = r"\bLevel(?:::(?:FIRST|DIGESTS|PRIVACY|CITY|ATTRIBUTION|V\d+|NEWEST)\b|\(\d)"
+    named = [
+        (path, line.strip())
+        for crate in CRATES.values()
+        for path, text in crate.library.items()
+        if not path.startswith(past) and "/tests" not in path
+        for line in text.partition("#[cfg(test)]\nmod tests {")[0].splitlines()
+        if re.search(level, line)
+    ]
+    old = r"\bLevel(?:::(?:DIGESTS|PRIVACY|CITY|ATTRIBUTION)|\(\d)"
+    refuse(f"{path}: add an old rule to migrate/ for `{line}`" for path, line in named if re.search(old, line))
+    assert len(named) <= LINES_NAMING_A_LEVEL_MAX, named
 
 
 def test_the_demo_compiles_what_the_tests_use():

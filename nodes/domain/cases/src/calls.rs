@@ -49,7 +49,7 @@ pub fn log_call(
     let found = cases.alerts.get(alert_id).cloned();
     let mut alert = found.ok_or_else(|| Refusal::NotFound(format!("no alert {alert_id:?}")))?;
     let reason = call.to_reason();
-    let id = ActionId::new(action_id, &[actor, &reason], cases.watchers.guards_steps());
+    let id = ActionId::new(action_id, &[actor, &reason], !cases.old_rules.accepts_stale_steps);
     if !id.is_retry_of(&alert.action_ids)? {
         alert.remember_action(&id.stored());
         add_line(cases, at, &mut alert, actor, reason);

@@ -77,8 +77,9 @@ impl Writer<'_> {
         }
         self.set_due(&mut alert);
         let is_critical = alert.severity == Severity::Critical;
-        let rings = self.watchers.triage().map_or(is_critical, |triage| triage.rings(&alert));
-        let is_pressing = self.presses && is_last && rings && alert.is_unanswered();
+        let rings = self.triage().map_or(is_critical, |triage| triage.rings(&alert));
+        let is_pressing =
+            !self.old_rules.reminds_slowly && is_last && rings && alert.is_unanswered();
         if is_last {
             let usual_s = self.casework.linkage.reminder_s;
             let reminder_s = if is_pressing { usual_s.min(CRITICAL_REMINDER_S) } else { usual_s };
@@ -100,7 +101,7 @@ impl Writer<'_> {
     }
 
     fn rests_at_night(&self, alert: &Alert) -> bool {
-        self.watchers.triage().is_some_and(|triage| triage.category(alert) == Category::Upkeep)
+        self.triage().is_some_and(|triage| triage.category(alert) == Category::Upkeep)
     }
 
     /// The first time from `at_us` on at which a case may disturb somebody.

@@ -91,7 +91,7 @@ impl Writer<'_> {
                 let text = |at: usize| row.get(at).and_then(Cell::as_text).unwrap_or_default();
                 // The grid worker is of level 2.
                 let code = schema::dictionary::code_of(table.name, "kind", text(kind));
-                let code = code.ok().flatten().filter(|_| self.reads_relation_words);
+                let code = code.ok().flatten().filter(|_| !self.old_rules.ignores_relation_words);
                 if code.unwrap_or(text(kind)) != "grid_worker" {
                     see(text(other), text(kind), row.get(consent) == Some(&Cell::Bool(true)));
                 }

@@ -15,13 +15,13 @@ impl Writer<'_> {
     pub(super) fn hazard_kinds(&self) -> impl Iterator<Item = &str> {
         let dangers = DANGERS
             .into_iter()
-            .filter(|it| self.watchers.follows_delivery() && *it != "inactivity");
+            .filter(|it| !self.old_rules.ignores_delivery && *it != "inactivity");
         self.maintenance.hazards.iter().map(String::as_str).chain(dangers.map(|it| it as &str))
     }
 
     /// Whether it is danger, or listed among the hazards of the rule set.
     pub(super) fn is_hazard(&self, hazard: Hazard<'_>, is_by_rule: bool) -> bool {
-        let triage = self.watchers.triage().filter(|_| self.watchers.follows_delivery());
+        let triage = self.triage().filter(|_| !self.old_rules.ignores_delivery);
         self.hazard_kinds().any(|kind| kind == hazard.kind)
             || triage.is_some_and(|it| {
                 it.category_of(hazard.kind, hazard.severity, is_by_rule) == Category::Danger

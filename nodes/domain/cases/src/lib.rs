@@ -89,9 +89,8 @@ pub use silences::{PlaceSilence, PlaceSilences, Scope, SilenceMode, SilenceWante
 pub use steps::{Action, CaseStep, possible};
 pub use subjects::{PEOPLE_MAX, People, Place, Subjects};
 pub use triage::{Category, Triage};
-pub use writer::{Watchers, Writer};
+pub use writer::{OldRules, Watchers, Writer};
 
-use schema::{At, Changes, civil};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -102,12 +101,7 @@ pub struct Cases {
     /// The running number in the id of the latest case.
     pub alerts_total: u64,
     pub casework: Casework,
-    /// The highest level hears every few minutes of a critical case that nobody has in hand.
-    pub presses: bool,
-    /// The history of the registers has every case, too.
-    pub keeps_history: bool,
-    /// A relation that is stored as 网格员 is a grid worker, like one with the code.
-    pub reads_relation_words: bool,
+    pub old_rules: OldRules,
 }
 
 /// How people work on cases.
@@ -123,14 +117,6 @@ pub struct Casework {
 }
 
 impl Cases {
-    /// From this entry on the history has every case, beginning with those that the warehouse knows.
-    pub fn keep_all(&mut self, at: At, changes: &mut Changes) {
-        let is_new = !std::mem::replace(&mut self.keeps_history, true);
-        if let Some(table) = civil::table("alert").filter(|_| is_new) {
-            changes.begin_history(table, at);
-        }
-    }
-
     /// Who of a roster is on duty at a time.
     pub fn on_duty(&self, roster: &Roster, now_us: i64) -> Vec<String> {
         roster.on_duty(&self.casework.linkage, now_us).people

@@ -68,7 +68,7 @@ impl Writer<'_> {
         };
         closed
             .filter(|it| is_done(it) && it.closed_us > since_us)
-            .filter(|it| !self.watchers.follows_delivery() || is_same(it))
+            .filter(|it| self.old_rules.ignores_delivery || is_same(it))
             .filter(|it| it.kind == kind || raise.severity <= it.severity)
             .max_by_key(|closed| closed.closed_us)
     }
@@ -198,7 +198,7 @@ impl Writer<'_> {
                 "a drill is never merged with a real case".to_owned(),
             ));
         }
-        if self.watchers.triage().is_some_and(|triage| {
+        if self.triage().is_some_and(|triage| {
             (triage.category(merged), triage.category(&target))
                 == (Category::Danger, Category::Upkeep)
         }) {

@@ -64,7 +64,7 @@ pub(crate) fn ring_again(
     let is_ringing = alert.new_alarm_us().is_some()
         && alert.silent_until_us == 0
         && alert.last_new_alarm().is_some_and(|it| it.at_us > cases.clock_us - SAME_ALARM_US);
-    if !cases.watchers.follows_delivery()
+    if cases.old_rules.ignores_delivery
         || !(alert.is_taken() || is_silenced)
         || is_ringing
         || !alert.suppressed_by.is_empty()

@@ -282,7 +282,7 @@ impl Writer<'_> {
     fn reached(&mut self, at: At, notice: &Notice) {
         let Some(mut alert) = self.alerts.get(&notice.alert_id).cloned() else { return };
         // Whether a level can be reached is asked anew in each round.
-        let since_us = if self.watchers.follows_delivery() { alert.opened_us } else { 1 };
+        let since_us = if self.old_rules.ignores_delivery { 1 } else { alert.opened_us };
         for told in alert.told.iter_mut().filter(|told| told.person == notice.person) {
             if told.reached_us < since_us {
                 told.reached_us = self.clock_us;

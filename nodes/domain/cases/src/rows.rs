@@ -42,7 +42,7 @@ impl Writer<'_> {
             );
         }
         let row = alert.to_row();
-        if let Some(table) = civil::table("alert").filter(|_| self.keeps_history) {
+        if let Some(table) = civil::table("alert").filter(|_| !self.old_rules.keeps_no_history) {
             let said = (table, alert.alert_id.as_str(), Some(row.as_slice()));
             keep_history(self.changes, (alert.log_index, self.clock_us), said);
         }

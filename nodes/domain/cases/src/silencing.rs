@@ -23,7 +23,7 @@ impl Writer<'_> {
             !wanted.request_id.is_empty() && known.wanted.request_id == wanted.request_id
         });
         if let Some(known) = repeated {
-            if self.watchers.guards_steps() && known.wanted != *wanted {
+            if !self.old_rules.accepts_stale_steps && known.wanted != *wanted {
                 return Err(crate::reused_id());
             }
             return Ok(known.clone());
@@ -34,7 +34,7 @@ impl Writer<'_> {
         let hazard_max_s = maintenance.hazard_max_s;
         let hazards_since_us = self.hazards_since_us(wanted);
         let limit_us = after(hazards_since_us, hazard_max_s).max(now_us);
-        let holds_danger = !wanted.kinds.is_empty() || !self.watchers.silences_name_dangers();
+        let holds_danger = !wanted.kinds.is_empty() || self.old_rules.silences_any_danger;
         let silence = PlaceSilence {
             silence_id: self.casework.silences.name(at.index),
             wanted: wanted.clone(),
@@ -169,8 +169,8 @@ impl Writer<'_> {
             } else if silence.wanted.mode == SilenceMode::Test {
                 self.close_silenced(at, alert, ("test", &format!("it was the test of {id}")));
             } else if alert.condition == Condition::Cleared {
-                let was_no_danger = self.watchers.silences_name_dangers()
-                    && self.watchers.is_stillness(&alert.kind);
+                let was_no_danger =
+                    !self.old_rules.silences_any_danger && self.watchers.is_stillness(&alert.kind);
                 let how = if was_no_danger { "false_alarm" } else { "handled" };
                 self.close_silenced(at, alert, (how, &format!("over before {id} was")));
             } else {
@@ -190,7 +190,7 @@ impl Writer<'_> {
             }
             SilenceMode::Maintenance => is_cleared && self.watchers.is_stillness(&alert.kind),
         };
-        self.watchers.silences_name_dangers()
+        !self.old_rules.silences_any_danger
             && self.is_hazard(Hazard::of(alert), alert.model == RULES)
             && !is_explained
     }

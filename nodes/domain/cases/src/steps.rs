@@ -167,7 +167,7 @@ impl Writer<'_> {
                 format!("no alert {:?}: list them with `hearth alert list`", wanted.alert_id);
             return Err(Refusal::NotFound(said));
         };
-        let is_guarded = self.watchers.guards_steps();
+        let is_guarded = !self.old_rules.accepts_stale_steps;
         if wanted.id(is_guarded).is_retry_of(&found.action_ids)? {
             return Ok(found.clone());
         }
@@ -192,7 +192,7 @@ impl Writer<'_> {
             role => role.to_owned(),
         };
         let actor = Actor { name: &wanted.actor, role: &role };
-        alert.remember_action(&wanted.id(self.watchers.guards_steps()).stored());
+        alert.remember_action(&wanted.id(!self.old_rules.accepts_stale_steps).stored());
         match action {
             Action::Merge => {
                 self.merge(at, &mut alert, &wanted.into, (actor, &wanted.note))?;
@@ -257,7 +257,7 @@ impl Writer<'_> {
     /// The state that a step leads to, if it can be done now.
     fn allowed(&self, alert: &Alert, action: Action, wanted: &CaseStep) -> Result<Work, Refusal> {
         let refuse = |why: &str| {
-            let is_guarded = self.watchers.guards_steps();
+            let is_guarded = !self.old_rules.accepts_stale_steps;
             let others = if is_guarded { possible(alert) } else { possible_in_state(alert) };
             let others = others.into_iter().filter(|other| *other != action);
             let others: Vec<&str> = others.map(Action::as_str).collect();
@@ -272,8 +272,8 @@ impl Writer<'_> {
             }
             Refusal::Precondition(said)
         };
-        let may_settle = (action, alert.work) == (Action::Feedback, Work::L1Ack)
-            && self.watchers.triage().is_some();
+        let may_settle =
+            (action, alert.work) == (Action::Feedback, Work::L1Ack) && self.triage().is_some();
         let to = match step_of(alert, action, &wanted.outcome) {
             Err(_) if may_settle && wanted.outcome == BY_TELEPHONE => Work::Feedback,
             Err(why) if may_settle => {

@@ -94,7 +94,7 @@ pub struct Subjects {
 pub(crate) fn record_subjects(cases: &mut Writer<'_>, alert: &Alert) {
     let old = cases.alerts.get(&alert.alert_id);
     let stays_closed = !alert.is_open() && old.is_some_and(|it| !it.is_open());
-    if stays_closed || !cases.watchers.guards_steps() {
+    if stays_closed || cases.old_rules.accepts_stale_steps {
         return;
     }
     let mut people = People::of(cases.rows, alert);

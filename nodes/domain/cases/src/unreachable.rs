@@ -11,7 +11,7 @@ const ATTEMPTS_AWAITED: u32 = 3;
 
 /// Called when something has become of a notice of this case.
 pub(crate) fn skip_unreachable(cases: &mut Writer<'_>, at: At, alert_id: &str) {
-    let Some(alert) = cases.alerts.get(alert_id).filter(|_| cases.watchers.follows_delivery())
+    let Some(alert) = cases.alerts.get(alert_id).filter(|_| !cases.old_rules.ignores_delivery)
     else {
         return;
     };

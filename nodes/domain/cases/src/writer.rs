@@ -11,16 +11,10 @@ pub trait Watchers {
     fn deadlines(&self, severity: Severity) -> Deadlines;
     /// Kinds of alerts that rules can raise.
     fn kinds(&self) -> BTreeSet<String>;
-    /// `None` until all nodes treat danger and upkeep differently, and settle cases by telephone.
-    fn triage(&self) -> Option<Triage>;
-    /// Whether all nodes skip unreachable levels, ring for new alarms and limit the silences of all danger.
-    fn follows_delivery(&self) -> bool;
-    /// Whether all nodes hold a danger only under a silence that names it, and ring for it when that ends.
-    fn silences_name_dangers(&self) -> bool;
+    /// The categories and the order of cases.
+    fn triage(&self) -> Triage;
     /// Whether a device's last reported state is a fall.
     fn reports_fall(&self, device: &str) -> bool;
-    /// Whether all nodes refuse outdated steps and reused ids, and keep whom a case was about.
-    fn guards_steps(&self) -> bool;
     /// Whether a kind of case says that nobody moves.
     fn is_stillness(&self, kind: &str) -> bool;
     /// When the night ends; the time itself by day.
@@ -38,6 +32,26 @@ pub trait Watchers {
     fn watch_anew(&mut self, place: &str, was_of: &dyn Fn(&str) -> bool);
 }
 
+/// What earlier releases did otherwise, for the replay of their logs. The default is today's behaviour.
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent rules")]
+pub struct OldRules {
+    /// An unanswered critical case gets only the usual reminders at the highest level.
+    pub reminds_slowly: bool,
+    /// The history of the registers has no cases.
+    pub keeps_no_history: bool,
+    /// A relation that is stored as 网格员 is not taken for a grid worker.
+    pub ignores_relation_words: bool,
+    /// Danger and upkeep are treated alike, and no case is settled by telephone.
+    pub has_no_triage: bool,
+    /// Unreachable levels are waited for, new alarms do not ring again, and only listed hazards limit a silence.
+    pub ignores_delivery: bool,
+    /// A silence holds a danger without naming it, and nothing rings when it ends.
+    pub silences_any_danger: bool,
+    /// Outdated steps and reused ids are accepted, and whom a case was about is not kept.
+    pub accepts_stale_steps: bool,
+}
+
 /// Changes cases for one entry.
 #[derive(derive_more::Debug)]
 #[debug("Writer({})", self.clock_us)]
@@ -45,9 +59,7 @@ pub struct Writer<'a> {
     pub alerts: &'a mut Alerts,
     pub(crate) alerts_total: &'a mut u64,
     pub casework: &'a mut Casework,
-    pub(crate) presses: bool,
-    pub(crate) keeps_history: bool,
-    pub(crate) reads_relation_words: bool,
+    pub(crate) old_rules: OldRules,
     pub(crate) rows: &'a Rows,
     pub(crate) features: &'a dyn EntitySlots,
     /// How long people may silence what they work on.
@@ -67,16 +79,13 @@ impl Cases {
         watchers: &'a mut dyn Watchers,
         changes: &'a mut Changes,
     ) -> Writer<'a> {
-        let Self { alerts, alerts_total, casework, presses, keeps_history, reads_relation_words } =
-            self;
+        let Self { alerts, alerts_total, casework, old_rules } = self;
         let Directory { rows, store: features } = registers;
         Writer {
             alerts,
             alerts_total,
             casework,
-            presses: *presses,
-            keeps_history: *keeps_history,
-            reads_relation_words: *reads_relation_words,
+            old_rules: *old_rules,
             rows,
             features,
             maintenance,
@@ -88,6 +97,11 @@ impl Cases {
 }
 
 impl<'a> Writer<'a> {
+    /// `None` only in the replay of an old log.
+    pub(crate) fn triage(&self) -> Option<Triage> {
+        (!self.old_rules.has_no_triage).then(|| self.watchers.triage())
+    }
+
     /// Who lives where.
     pub(crate) fn homes(&self) -> Homes<'a> {
         self.rows.homes()

@@ -1,8 +1,8 @@
 //! What a register row said, and from which entry on: one row of `register_history` a change, so that
 //! features can be made again as of a moment in the past.
 
+use crate::Writer;
 use crate::feeds::{Write, bit};
-use crate::{Registers, Writer};
 use schema::table::{Cell, ColumnType, Mode, Table};
 use schema::{At, CellRef, Changes, Chronicle, EntityKind, civil, derived};
 use serde::{Serialize, Serializer};
@@ -66,20 +66,9 @@ static BY_NAME: LazyLock<BTreeMap<&'static str, Vec<(usize, String)>>> = LazyLoc
         .collect()
 });
 
-impl Registers {
-    /// From this entry on the history has every register.
-    pub fn keep_all(&mut self, at: At, changes: &mut Changes) {
-        if !std::mem::replace(&mut self.keeps_all, true) {
-            OTHERS.iter().for_each(|table| changes.begin_history(table, at));
-        }
-    }
-
-    /// From this entry on the history has what somebody has several rows of, beginning with what is there.
-    pub fn keep_chronicles(&mut self, at: At, changes: &mut Changes) {
-        if !std::mem::replace(&mut self.keeps_chronicles, true) {
-            CHRONICLES.iter().for_each(|table| changes.begin_history(table, at));
-        }
-    }
+/// Begins the history of the registers that [`crate::OldRules::keeps_short_history`] left out, with their stored rows.
+pub fn begin_full_history(at: At, changes: &mut Changes) {
+    CHRONICLES.iter().chain(OTHERS.iter()).for_each(|table| changes.begin_history(table, at));
 }
 
 /// The key's cells as one text, with bars between.
@@ -96,8 +85,8 @@ impl Writer<'_> {
     pub(crate) fn has_history(&self, table: &Table) -> bool {
         let is_of = |tables: &[&Table]| tables.iter().any(|each| each.name == table.name);
         is_of(&KEPT)
-            || (self.registers.keeps_chronicles && is_of(&CHRONICLES))
-            || (self.registers.keeps_all && is_of(&OTHERS))
+            || (!self.registers.old_rules.keeps_short_history
+                && (is_of(&CHRONICLES) || is_of(&OTHERS)))
     }
 
     /// `seq` orders the changes of an entry; `events_before` says how many events of the entry came

@@ -9,9 +9,6 @@ use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// From this level on an erasure remembers where the name was.
-const ERASED_NAMES_LEVEL: u32 = 17;
-
 /// A keyed hash of a name, a number or a telephone. It is short, so a match is confirmed by opening the entry.
 pub type SearchTag = [u8; 4];
 /// A hash of a person's key, which is smaller than the key and compares without a pointer.
@@ -335,7 +332,7 @@ impl Writer<'_> {
         places.extend(self.registers.homes().dwelling_of_resident(key).map(str::to_owned));
         let identities = &mut self.registers.identities;
         let name = identities.get(key).and_then(|entry| entry.tags().nth(1));
-        if let Some(name) = name.filter(|_| self.registers.level >= ERASED_NAMES_LEVEL) {
+        if let Some(name) = name.filter(|_| !self.registers.old_rules.forgets_erased_names) {
             identities.erased.extend(places.iter().map(|it| tag_at(name, it)));
         }
         let fingerprint = identities.get(key).and_then(|entry| entry.tags().next());

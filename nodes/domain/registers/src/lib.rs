@@ -54,7 +54,7 @@ pub use directory::{Directory, device_kind};
 pub use erasure::{Erasures, check_key, check_request};
 pub use feeds::{Fed, FeedRow, FeedSpec, Feeds, ToldRow, Tombstones};
 pub use forgotten::{FORGET_AT_ONCE_MAX, Forgotten};
-pub use history::{keep_attribution, keep_history};
+pub use history::{begin_full_history, keep_attribution, keep_history};
 pub use homes::Homes;
 pub use past::{DatedCell, Past, RowPast};
 pub use people::{Population, means_moved};
@@ -74,8 +74,21 @@ pub use writer::{Follower, Writer};
 use schema::{At, Changes};
 use std::collections::BTreeSet;
 
-/// From this level on a row keeps what lists have repeated, and an undo keeps what they have confirmed.
-const V2: u32 = 19;
+/// What earlier releases did otherwise, for the replay of their logs. The default is today's behaviour.
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent rules")]
+pub struct OldRules {
+    /// Tables have only the columns that they had at this level.
+    pub columns_of_level: Option<u32>,
+    /// The history has only the registers that features find by an entity's key.
+    pub keeps_short_history: bool,
+    /// An erasure does not remember where the name was.
+    pub forgets_erased_names: bool,
+    /// A late row is not kept in the history, and a repeated value replaces a correction.
+    pub ignores_row_dates: bool,
+    /// A row does not keep what lists have repeated, and an undo does not keep what they have confirmed.
+    pub ignores_repeats: bool,
+}
 
 /// Everything that came from departments.
 #[derive(Clone, Debug, Default)]
@@ -88,12 +101,7 @@ pub struct Registers {
     pub imports: imports::Imports,
     pub identities: identities::Identities,
     pub sources: SourceStates,
-    /// All nodes write the history of rows that somebody has several of.
-    pub keeps_chronicles: bool,
-    /// The history has every register.
-    pub keeps_all: bool,
-    /// The level that all nodes have agreed on, which says what columns they know.
-    pub level: u32,
+    pub old_rules: OldRules,
     /// Relatives to whom a row of the command that is being applied gives no consent.
     withdrawn_consents: BTreeSet<String>,
 }
@@ -106,14 +114,14 @@ impl Registers {
 
     /// The columns of a table that all nodes know, one bit each.
     fn agreed_columns(&self, table: &str) -> u64 {
-        let older =
-            schema::civil::table(table).filter(|it| it.width_at(self.level) < it.columns.len());
+        let level = self.old_rules.columns_of_level.unwrap_or(u32::MAX);
+        let older = schema::civil::table(table).filter(|it| it.width_at(level) < it.columns.len());
         older.map_or(u64::MAX, |table| feeds::bit(table.original_width()).wrapping_sub(1))
     }
 
     /// Lets whoever has only the rows name the source of a value. Applications store it, so it waits for the level.
     pub fn share_departments(&mut self) {
-        if self.level >= V2 {
+        if !self.old_rules.ignores_repeats {
             self.rows.departments =
                 self.feeds.departments().into_iter().map(str::to_owned).collect();
         }

@@ -72,7 +72,7 @@ pub fn note(state: &State, covers: impl IntoIterator<Item = Cover>) -> Option<Co
     let new =
         covers.into_iter().filter(|it| it.means != Means::Device && known.get(it) != Some(&None));
     let new: Vec<Cover> = new.take(space).collect();
-    (state.level >= crate::Level::DEVICES && !new.is_empty()).then_some(Command::NoteCovered(new))
+    (state.level.is_writable() && !new.is_empty()).then_some(Command::NoteCovered(new))
 }
 
 pub(crate) fn remember(state: &mut State, at: At, covers: Vec<Cover>, actor: Option<String>) {

@@ -1,6 +1,7 @@
 //! Every number that the cluster gives out as an id goes on after a restore, since people and papers still name it.
 
-use crate::{Level, State};
+use crate::State;
+use crate::migrate::old;
 use ledger::{ENTRY_TABLES, IDS_SKIPPED, entry_of};
 use schema::Change;
 
@@ -47,7 +48,7 @@ pub fn skip_ids(state: &mut State) {
     for counter in counters(state) {
         *counter += u64::from(IDS_SKIPPED);
     }
-    if state.level >= Level::DEVICES {
+    if !old::RESTORES_REUSE_NUMBERS.applies(state.level) {
         let floor = &mut state.ledger.restores.number_floor;
         *floor = floor.saturating_add(IDS_SKIPPED);
         let imports = &mut state.registers.imports;

@@ -10,7 +10,8 @@ mod treatment;
 pub use ids::skip_ids;
 
 use crate::city::Stage;
-use crate::{Command, Level, Reply, State, UnknownCommand};
+use crate::migrate::old;
+use crate::{Command, Reply, State, UnknownCommand};
 use access::Seen;
 use payouts::RestoreHold;
 use registers::identities::VaultStep;
@@ -47,7 +48,7 @@ pub struct Statement {
 /// Makes payouts wait for a person. Any restore may lack the last batch.
 pub fn hold_payouts(state: &mut State) -> Option<String> {
     let hold = &mut state.subsidies.payouts.restore_hold;
-    (state.level >= Level::SUBSIDIES).then(|| hold.get_or_insert_default().explain())
+    (!old::NO_SUBSIDIES.applies(state.level)).then(|| hold.get_or_insert_default().explain())
 }
 
 impl Rollback {
@@ -99,7 +100,7 @@ impl Rollback {
             }
         }
         let changes = self.later.take_changes();
-        if self.later.level >= Level::DEVICES {
+        if !old::RESTORES_REUSE_NUMBERS.applies(self.later.level) {
             ids::keep_ledger_digests(restored, &changes);
         }
         for change in changes {

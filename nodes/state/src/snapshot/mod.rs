@@ -209,7 +209,7 @@ impl State {
     pub fn from_reader_on(from: &mut dyn Read, run: registers::Runner) -> Result<Self> {
         let mut state = Self::of_content(restore::read(from, run)?);
         crate::subsidies::share_zone(&mut state);
-        state.subsidies.copy_merges(&state.registers);
+        crate::migrate::set_old_rules(&mut state);
         Ok(state)
     }
 
@@ -232,10 +232,6 @@ impl State {
         registers.forgotten = content.forgotten;
         registers.identities = content.identities;
         registers.imports = content.imports;
-        registers.keeps_chronicles = level >= Level::CHRONICLES;
-        registers.keeps_all = level >= Level::HISTORIES;
-        registers.level = level.0;
-        registers.share_departments();
         let now = (parts.clock_us, level, &registers.rows);
         let subsidies = Subsidies::restore(texts, (claims, payouts, canteen), underway, now);
         Self {
@@ -248,9 +244,7 @@ impl State {
                 alerts: parts.alerts,
                 alerts_total: parts.alerts_total,
                 casework: parts.casework,
-                presses: level >= Level::PRESSING,
-                keeps_history: level >= Level::HISTORIES,
-                reads_relation_words: level >= Level::INTEGRITY,
+                ..Cases::default()
             },
             scoring: Scoring {
                 registry: parts.registry,

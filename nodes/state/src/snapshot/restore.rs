@@ -2,13 +2,13 @@
 
 use super::section::{Section, damaged};
 use super::{Content, SECTIONS, WHOLE};
-use crate::Level;
+use crate::migrate::old;
 use registers::{Runner, restore_rows};
 use std::io::{Read, Result};
 
 /// Derives the hierarchy of regions, which rules and access need.
 fn with_regions(mut content: Content) -> Content {
-    if content.level >= Level::IMPORTS {
+    if !old::NO_POPULATION.applies(content.level) {
         let today = content.underway.settings.zone().day(content.parts.clock_us);
         content.parts.rows.resume_upkeep(today as i32);
         content.access.regions.clone_from(content.parts.rows.regions());

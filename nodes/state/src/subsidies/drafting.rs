@@ -7,7 +7,7 @@ use super::recomputing::{Pass, advance};
 use super::{Answers, Subsidies, answers};
 use claims::{Books, Claims};
 use ledger::Ledger;
-use payouts::{Done, PayoutStep};
+use payouts::Done;
 use policies::Month;
 use registers::Rows;
 use schema::{At, Changes, Refusal};
@@ -102,9 +102,6 @@ impl Subsidies {
         if let Some(known) = self.payouts.may_draft(batch, month, actor)? {
             return Ok(Done::Batch(Box::new(known)));
         }
-        if !self.is_joined {
-            return self.draft_at_once(entry, (batch, month, actor));
-        }
         let now_us = entry.at.time_us;
         let is_it = |it: &Drafting| {
             (&*it.batch, it.month, &*it.actor) == (batch, month, actor)
@@ -132,37 +129,6 @@ impl Subsidies {
                 Ok(Done::UnderWay)
             }
         }
-    }
-
-    /// As programs do it that do not know of steps.
-    fn draft_at_once(
-        &mut self,
-        entry: &mut Entry<'_>,
-        (batch, month, actor): (&str, payouts::Month, &str),
-    ) -> Result<Done, Refusal> {
-        let list = month_of(month)?;
-        let Self { entitlements, claims, payouts, .. } = self;
-        let (at, rows, before) = (entry.at, entry.rows, claims.clone());
-        let answers = Answers {
-            entitlements,
-            claims: before,
-            payouts: &payouts.clone(),
-            rows,
-            now_us: at.time_us,
-        };
-        if claims.drawn().is_some_and(|drawn| drawn < list) {
-            let mut books = Books { ledger: entry.ledger, changes: entry.changes };
-            claims.draw_up(at, list, &answers, &mut books)?;
-        }
-        let next = claims.drawn().map_or(list, |drawn| drawn.plus(1));
-        let lists = first_list(payouts, list).up_to(list);
-        let due = lists.flat_map(|list| claims.due(list, &answers));
-        let mut due =
-            due.filter(|due| is_due(claims, due, next)).filter_map(|due| answers::payout(&due));
-        let (batch, actor) = (batch.to_owned(), actor.to_owned());
-        let step = PayoutStep::Draft { batch, month, actor };
-        let done = payouts.step(at, step, &mut due, entry.changes);
-        done.map_err(|refusal| nothing_due(refusal, next))
     }
 
     fn begin(

@@ -18,11 +18,12 @@ pub use settings::{SetBy, SettingChange, Settings};
 pub(crate) use settings::{change_setting, share_zone};
 
 use super::{Level, Reply, State};
+use crate::migrate::old;
 use claims::{Books, Claim, ClaimStep, Claims, Lists};
 use drafting::{Drafting, Entry};
-use entitlements::{Entitlements, Matched, Matching, Money, Pace, PolicyTexts, Records};
+use entitlements::{Entitlements, Matched, Matching, Money, PolicyTexts, Records};
 use payouts::{BatchState, Canteen, Diner, Done, Kept, Meal, MealOutcome, PayoutStep, Payouts};
-use policies::{Date, Month, Together};
+use policies::{Month, Together};
 use registers::Rows;
 use schema::table::Cell;
 use schema::{At, CellRef, Key, Refusal, RowSource as _, civil};
@@ -34,7 +35,7 @@ const PEOPLE_AN_ENTRY: usize = 2_000;
 /// The same in the later entries of a large district, which follow each other at once.
 const PEOPLE_A_LATER_ENTRY: usize = 200;
 /// Who acts where a register does.
-const MACHINE: &str = "hearth";
+pub(crate) const MACHINE: &str = "hearth";
 
 /// Everything that is known of subsidies.
 #[derive(Debug, Default)]
@@ -50,8 +51,6 @@ pub struct Subsidies {
     pub(crate) claims_to_match: BTreeSet<String>,
     drafting: Option<Drafting>,
     pending: recomputing::Pending,
-    /// All nodes agree on [`Level::TOGETHER`].
-    is_joined: bool,
 }
 
 /// What a snapshot has of subsidies beside the rooms themselves: what is worked off over several entries, and what
@@ -80,15 +79,14 @@ impl Subsidies {
         let (mut claims, mut payouts) = (claims.with_lists(lists), payouts.with_kept(kept));
         (claims.bases, claims.dossiers) = (owed.bases, owed.dossiers);
         payouts.extension = owed.payouts;
-        let is_joined = level >= Level::TOGETHER;
         let helped = |resident: &str| help_of(&claims, resident);
         let money = |resident: &str, month, together: &Together| {
             money_of(&claims, resident, (month, together))
         };
         let records = Records { rows, helped: &helped, money: &money };
-        let (now, district) =
-            ((now_us, settings.zone().clone(), is_joined), settings.district_source(level));
-        let entitlements = Entitlements::restore(texts, matching.as_ref(), now, district, records);
+        let (zone, district) = (settings.zone().clone(), settings.district_source(level));
+        let entitlements =
+            Entitlements::restore(texts, matching.as_ref(), now_us, zone, district, records);
         let (moved, claims_to_match) = (BTreeSet::new(), BTreeSet::new());
         Self {
             entitlements,
@@ -100,7 +98,6 @@ impl Subsidies {
             claims_to_match,
             drafting,
             pending: owed.pending,
-            is_joined,
         }
     }
 
@@ -142,18 +139,9 @@ impl Subsidies {
         }
     }
 
-    /// From now on registers keep their past, and what is owed is computed from it.
-    pub(crate) fn begin_dating(&mut self, rows: &mut Rows, at: At) {
-        rows.past.is_kept = true;
-        self.payouts.extend();
-        self.claims.begin_dating(Date::at(at.time_us, &self.claims.zone).month());
-    }
-
-    /// Copies the level and the merges of residents.
+    /// Copies the merges of residents.
     pub(crate) fn copy_merges(&mut self, registers: &registers::Registers) {
-        if registers.level >= Level::ATTRIBUTION.0 {
-            self.claims.follows_corrections = true;
-            self.claims.reverts_succession = registers.level >= Level::DEVICES.0;
+        if !self.claims.old_rules.ignores_corrections {
             self.claims.merges.follow(registers.imports.merged());
         }
     }
@@ -293,32 +281,28 @@ impl State {
 // A restricted person is matched only when they ask, as they do here.
 || (rows.is_restricted(resident) && self.answers().today((policy, resident), &[]).is_some_and(|it| matches!(it.answer.outcome, claims::Outcome::Full { .. })));
         let has_moved =
-            self.level >= Level::IMPORTS && died.is_none() && !self.lives_here(resident);
+            !old::NO_POPULATION.applies(self.level) && died.is_none() && !self.lives_here(resident);
         Diner::Known { in_area: home.starts_with(own) && !has_moved, entitled, died }
     }
 
     /// Whatever follows from the entry's rows and from its time: who matches which policy, and whose payments end.
     /// An entry of events alone, on which alarms may wait, leaves district-wide work to the leader's ticks.
     pub(crate) fn settle_subsidies(&mut self, at: At, only_events: bool) {
-        if self.level < Level::SUBSIDIES {
+        if old::NO_SUBSIDIES.applies(self.level) {
             return;
         }
         for resident in std::mem::take(&mut self.subsidies.moved) {
-            self.settle_death(at, &resident);
+            crate::migrate::settle_death(self, at, &resident);
         }
         let district = self.subsidies.settings.district_source(self.level);
         self.subsidies.entitlements.set_district_source(district);
-        let is_joined = self.level >= Level::TOGETHER;
         let Self { registers, subsidies, ledger, changes, clock_us, .. } = self;
-        if is_joined {
-            subsidies.is_joined = true;
-            subsidies.payouts.keep_closed();
-            let entry = &mut Entry { at, rows: &registers.rows, ledger, changes };
-            if !subsidies.claims.is_dated() {
-                subsidies.draft_on(entry);
-            } else if !only_events {
-                recomputing::go_on(subsidies, entry);
-            }
+        subsidies.payouts.keep_closed();
+        let entry = &mut Entry { at, rows: &registers.rows, ledger, changes };
+        if !subsidies.claims.is_dated() {
+            subsidies.draft_on(entry);
+        } else if !only_events {
+            recomputing::go_on(subsidies, entry);
         }
         let Subsidies { entitlements, claims, .. } = subsidies;
         let helped = |resident: &str| help_of(claims, resident);
@@ -326,13 +310,12 @@ impl State {
             money_of(claims, resident, (month, together))
         };
         let records = Records { rows: &registers.rows, helped: &helped, money: &money };
-        let people = match (is_joined, claims.is_dated() && entitlements.is_matching()) {
-            (false, _) => usize::MAX,
-            (true, false) => PEOPLE_AN_ENTRY,
-            (true, true) if only_events => 0,
-            (true, true) => PEOPLE_A_LATER_ENTRY,
+        let people_max = match (claims.is_dated() && entitlements.is_matching(), only_events) {
+            (false, _) => PEOPLE_AN_ENTRY,
+            (true, true) => 0,
+            (true, false) => PEOPLE_A_LATER_ENTRY,
         };
-        entitlements.settle(*clock_us, records, Pace { people, is_joined }, &mut |changed| {
+        entitlements.settle(*clock_us, records, people_max, &mut |changed| {
             let row = vec![
                 Cell::text(changed.resident),
                 Cell::text(changed.policy),
@@ -348,59 +331,11 @@ impl State {
         }
         recomputing::plan(&mut self.subsidies, at);
     }
-
-    /// The register says of somebody with applications that they died, or no longer says so.
-    fn settle_death(&mut self, at: At, resident: &str) {
-        let rows = &self.registers.rows;
-        // Somebody without a row may be alive or not: nothing follows from it.
-        if rows.get("resident", resident.as_bytes()).is_none() {
-            return;
-        }
-        let died =
-            death_of(self, resident).map(|(day, _)| Date::of_days(day).unwrap_or(Date::LAST));
-        let claims: Vec<(String, u32)> = self
-            .subsidies
-            .claims
-            .of(resident)
-            .map(|claim| (claim.id.clone(), claim.steps))
-            .collect();
-        let mut is_news = false;
-        for (claim, steps) in claims {
-            let step = match died {
-                Some(day) => ClaimStep::Died(claim, day),
-                None => ClaimStep::Lives(claim),
-            };
-            // Whose application had ended before has nothing to end.
-            is_news |= self.step_claim(at, &step).is_ok_and(|claim| claim.steps > steps);
-        }
-        if died.is_some() && is_news {
-            self.take_out_of_batches(at, resident);
-        }
-    }
-
-    /// Lines that nobody has sealed yet leave their batches. The next one has what is still due.
-    fn take_out_of_batches(&mut self, at: At, resident: &str) {
-        let payouts = &mut self.subsidies.payouts;
-        payouts.leave_draft(resident);
-        let open = payouts
-            .batches()
-            .filter(|batch| matches!(batch.state, BatchState::Drafted | BatchState::Approved));
-        for batch in open.map(|batch| batch.id.clone()).collect::<Vec<_>>() {
-            let step = PayoutStep::Withdraw {
-                batch,
-                resident: resident.to_owned(),
-                actor: MACHINE.to_owned(),
-                reason: "the register says that the person has died".to_owned(),
-            };
-            // A batch without a line of theirs stays as it is.
-            let _ = payouts.step(at, step, &mut std::iter::empty(), &mut self.changes);
-        }
-    }
 }
 
 /// The day of somebody's death in days since 1970, and since when the register has known of it. Where it has no day,
 /// the death counts from the day of its row.
-fn death_of(state: &State, resident: &str) -> Option<(i32, i64)> {
+pub(crate) fn death_of(state: &State, resident: &str) -> Option<(i32, i64)> {
     let population = Some(state.population()).filter(|it| !it.is_alive(resident))?;
     let mut row = state.rows().row(civil::position("resident")?, Key::of(resident))?;
     let own_us = match row.nth(civil::table("resident")?.position("as_of")?) {

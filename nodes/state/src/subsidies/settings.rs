@@ -1,6 +1,7 @@
 //! Settings that hold for the whole district: which district it is, its holidays and its time zone.
 
 use super::MACHINE;
+use crate::migrate::old;
 use crate::{Level, State};
 use claims::Calendar;
 use entitlements::DistrictSource;
@@ -18,10 +19,12 @@ const RESIDENTS_SAMPLED: usize = 200;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SettingChange {
     /// `replace` confirms that it takes the place of another district.
-    District { code: String, replace: bool },
+    District {
+        code: String,
+        replace: bool,
+    },
     /// Each year replaces what was known of that year.
     Holidays(Calendar),
-    /// From [`Level::IMPORTS`] on.
     Zone(Zone),
 }
 
@@ -59,7 +62,7 @@ impl Settings {
     pub(super) fn district_source(&self, level: Level) -> DistrictSource {
         match &self.district {
             Some((code, _)) => DistrictSource::Setting(code.clone()),
-            None if level >= Level::INTEGRITY => DistrictSource::RegionsOrGrids,
+            None if !old::DISTRICT_FROM_REGIONS.applies(level) => DistrictSource::RegionsOrGrids,
             None => DistrictSource::Regions,
         }
     }
@@ -68,7 +71,7 @@ impl Settings {
     /// register changes it.
     pub(super) fn adopt_district(&mut self, at: At, level: Level, code: Option<&str>, rows: &Rows) {
         if let Some(code) = code
-            && level >= Level::INTEGRITY
+            && !old::DISTRICT_FROM_REGIONS.applies(level)
             && self.district.is_none()
             && has_residents_of(code, rows)
         {

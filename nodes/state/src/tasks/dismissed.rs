@@ -1,7 +1,8 @@
 //! A test or a false alarm is no sign of a hazard, although its readings raise the home's score for a while.
 
 use super::put;
-use crate::{Level, State};
+use crate::State;
+use crate::migrate::old;
 use cases::tasks::Task;
 use cases::{Alert, Category};
 use schema::calendar::MINUTE_US;
@@ -10,7 +11,7 @@ use schema::calendar::MINUTE_US;
 const LINGERS_US: i64 = 75 * MINUTE_US;
 
 fn is_dismissed(state: &State, case: &Alert) -> bool {
-    state.level >= Level::V2
+    !old::DISMISSED_ALARMS_MAKE_TASKS.applies(state.level)
         && ["false_alarm", "test"].contains(&case.closed_as.as_str())
         && state.triage().category(case) != Category::Upkeep
 }

@@ -1,7 +1,8 @@
 //! The tasks that follow from a real fall, a return from hospital, a confirmed problem and a due visit.
 
 use super::{fill, of_resident, open, put};
-use crate::{Level, State};
+use crate::State;
+use crate::migrate::old;
 use cases::Alert;
 use cases::tasks::{Finding, OPEN, Task, TaskRules};
 use registers::Absence;
@@ -84,7 +85,7 @@ pub(super) fn awaits_visit(state: &State, dwelling: &str) -> bool {
 pub(crate) fn after_absence(state: &mut State, resident: &str, before: &[Absence]) {
     let (now_us, today) = (state.clock_us, state.today());
     let current = || before.iter().filter(|it| it.covers(now_us));
-    if state.level < Level::DEVICES
+    if old::NO_FOLLOW_UPS.applies(state.level)
         || current().next().is_none()
         || state.homes().is_away(resident, now_us)
     {

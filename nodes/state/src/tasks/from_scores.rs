@@ -2,6 +2,7 @@
 
 use super::{cell, open, put};
 use crate::State;
+use crate::migrate::old;
 use cases::Category;
 use cases::tasks::{CLOSED, Task, TaskRule};
 use schema::calendar::DAY_US;
@@ -104,7 +105,8 @@ fn next_task(
 /// Whether a home, or somebody who lives there, has an open case that is not upkeep.
 fn is_with_desk(state: &State, dwelling: &str) -> bool {
     let residents = state.homes().residents_of_dwelling(dwelling).into_iter();
-    let subjects = residents.filter(|_| state.level >= crate::Level::DEVICES).chain([dwelling]);
+    let subjects =
+        residents.filter(|_| !old::TASKS_IGNORE_OCCUPANTS.applies(state.level)).chain([dwelling]);
     let mut open = subjects.flat_map(|subject| state.cases.alerts.open_of(subject));
     open.any(|it| state.triage().category(it) != Category::Upkeep)
 }
@@ -117,7 +119,7 @@ pub(super) fn consider(
 ) -> Option<()> {
     let (kind, latest) = selected(state, rule, entity)?;
     // The signs of an empty flat are those of its absent people, and a fall has its own visit.
-    if state.level >= crate::Level::DEVICES
+    if !old::TASKS_IGNORE_OCCUPANTS.applies(state.level)
         && kind == EntityKind::Dwelling
         && (super::is_away(state, kind, entity)
             || super::dismissed::taints_score(state, entity)

@@ -13,7 +13,8 @@ pub use from_scores::newest_services;
 pub use release::released;
 pub(crate) use release::step_access;
 
-use crate::{Command, Level, State};
+use crate::migrate::old;
+use crate::{Command, State};
 use cases::tasks::{
     Finding, LAPSED, OPEN, Outcome, Signs, Task, TaskAction, TaskRule, TaskRules, TaskStep,
 };
@@ -91,7 +92,7 @@ fn put(state: &mut State, task: Task) {
 fn fill(state: &State, rule: &TaskRule, task: &mut Task) -> bool {
     let kind = task.entity_kind();
     let mut residents = state.entities().residents(kind, &task.entity);
-    let has_emptied = state.level >= Level::DEVICES
+    let has_emptied = !old::TASKS_IGNORE_OCCUPANTS.applies(state.level)
         && kind == EntityKind::Dwelling
         && !task.resident_key.is_empty();
     let is_about_people = !residents.is_empty() || kind == EntityKind::Resident || has_emptied;
@@ -110,7 +111,7 @@ fn fill(state: &State, rule: &TaskRule, task: &mut Task) -> bool {
 /// The open tasks of a restricted resident that concern others too, such as the repair of a shared smoke detector, pass
 /// to one of those.
 pub(crate) fn pass_to_housemates(state: &mut State, resident: &str) {
-    if state.level < Level::DEVICES || !state.is_restricted(resident) {
+    if old::TASKS_IGNORE_OCCUPANTS.applies(state.level) || !state.is_restricted(resident) {
         return;
     }
     let rules = Arc::clone(&state.desk.tasks.rules);
@@ -193,7 +194,7 @@ fn close_upkeep_case(state: &mut State, at: At, task: &Task) {
 }
 
 pub(crate) fn set_rules(state: &mut State, mut rules: TaskRules) -> Result<(), Refusal> {
-    let has_follow_ups = state.level >= Level::DEVICES;
+    let has_follow_ups = !old::NO_FOLLOW_UPS.applies(state.level);
     rules.check(has_follow_ups)?;
     if has_follow_ups {
         rules.add_follow_ups();
@@ -246,7 +247,7 @@ fn apply_visit(state: &State, task: &mut Task, visit: &str, skew_us: i64) {
     }
     let text = |column| state.rows().text("visit", visit, column).unwrap_or_default();
     // That somebody is well today does not refute a risk over months, nor a fall that has happened.
-    let is_refutable = state.level < Level::DEVICES
+    let is_refutable = old::NO_FOLLOW_UPS.applies(state.level)
         || !(task.entity_kind() == EntityKind::Resident || task.model.is_empty());
     let outcome = match text("finding") {
         "not_at_home" => return task.postpone(state.register_day(done_us)),

@@ -1,14 +1,16 @@
 //! Whoever loses access releases their tasks and cases.
 
 use super::place;
-use crate::{Level, Reply, State};
+use crate::migrate::old;
+use crate::{Reply, State};
 use access::{Access, AccessStep};
 use cases::tasks::Task;
 use schema::At;
 
 /// The task without an assignee who may no longer work where it is. The review stores that.
 pub fn released(state: &State, mut task: Task) -> Task {
-    let is_held = state.level >= Level::DEVICES && task.is_open() && !task.assignee.is_empty();
+    let is_held =
+        !old::KEEPS_ASSIGNEES.applies(state.level) && task.is_open() && !task.assignee.is_empty();
     let region = || place(state, &task).region.unwrap_or_default();
     if is_held && state.access.is_shut_out(&task.assignee, region(), state.clock_us) {
         task.assignee.clear();
@@ -26,11 +28,12 @@ pub(crate) fn step_access(state: &mut State, at: At, step: &AccessStep) -> Reply
             | AccessStep::DropRole(..)
             | AccessStep::Agree(..)
     );
-    let before = (may_shut_out && state.level >= Level::DEVICES).then(|| state.access.clone());
+    let before =
+        (may_shut_out && !old::KEEPS_ASSIGNEES.applies(state.level)).then(|| state.access.clone());
     let mut done = state.access.step(at, step, &mut state.changes);
     // The first password lies in a file.
     if let AccessStep::Found(_, owner, ..) = step
-        && state.level >= Level::V2
+        && !old::FIRST_PASSWORD_STAYS.applies(state.level)
     {
         done = done.and_then(|done| state.access.make_password_temporary(owner).map(|()| done));
     }

@@ -4,6 +4,7 @@
 use super::from_scores::{consider, consider_provider, selected};
 use super::{apply_visit, fill, follow_case, pass_to_housemates, put, released};
 use crate::State;
+use crate::migrate::old;
 use cases::tasks::{Finding, LAPSED, Task, TaskRule, TaskRules};
 use schema::calendar::DAY_US;
 use schema::retention::DataKind;
@@ -126,7 +127,7 @@ fn review_task(state: &mut State, rules: &TaskRules, id: &str) -> usize {
     // A request for help follows its visit through a merge and back, and outlasts a change of its rule's name.
     let rule = if task.visit_id.is_empty() {
         let rule = rules.get(&task.kind);
-        if rule.is_some_and(|it| it.finding.is_some()) && state.level >= crate::Level::DEVICES {
+        if rule.is_some_and(|it| it.finding.is_some()) && !old::NO_FOLLOW_UPS.applies(state.level) {
             let survivor = state.registers.imports.survivor(&task.entity).to_owned();
             task = Task { entity: survivor, ..task };
         }

@@ -61,9 +61,9 @@ fn a_day_of_death_begins_at_local_midnight_once_all_nodes_agree() {
     let mut state = State::new();
     register(&mut state, "r1", &[("death_date", Cell::Date(20_001))]);
     state.clock_us = 20_001 * DAY_US - state.zone().offset_us(0);
-    state.level = crate::Level::STREAM_SCORING;
+    state.level = crate::Level::DIGESTS;
     assert!(state.lives_here("r1"));
-    state.level = crate::Level::INTEGRITY;
+    state.level = crate::Level::PRIVACY;
     assert!(!state.lives_here("r1"));
     state.clock_us -= 1;
     assert!(state.lives_here("r1"));
@@ -85,7 +85,7 @@ fn funerals_and_moved_communities_count_once_all_nodes_agree_and_after_a_restore
     };
     assert_eq!(facts(&state), (2, 2, false, false));
     let at = At { index: state.applied + 1, term: 1, time_us: 0 };
-    state.apply(at, &[Command::AgreeOn(crate::Level::IMPORTS).encode()]).unwrap();
+    state.apply(at, &[Command::AgreeOn(crate::Level::CITY).encode()]).unwrap();
     let restored = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
     for mut state in [Box::new(state), Box::new(restored)] {
         assert_eq!(facts(&state), (1, 1, true, true));

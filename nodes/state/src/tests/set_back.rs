@@ -64,7 +64,7 @@ fn deadlines_and_notices_keep_their_time_and_a_restored_node_goes_on_alike() {
 
 #[test]
 fn no_entry_with_commands_sets_it_back_and_none_before_all_nodes_can() {
-    for (level, commands) in [(Level::V2, vec![Command::Tick]), (Level::DEVICES, Vec::new())] {
+    for (level, commands) in [(Level::V2, vec![Command::Tick]), (Level::V1, Vec::new())] {
         let mut state = ahead(level);
         apply(&mut state, NOW_US, &commands);
         assert_eq!(state.clock_us(), AHEAD_US);

@@ -65,7 +65,7 @@ fn scores_from_before_level_8_are_kept() {
     let mut state = State::new();
     apply(&mut state, &Command::AgreeOn(Level::DIGESTS));
     assert_eq!(apply(&mut state, &old(0.5, 1)), ["risk_score"]);
-    apply(&mut state, &Command::AgreeOn(Level::STREAM_SCORING));
+    apply(&mut state, &Command::AgreeOn(Level::CITY));
     assert_eq!(restored(&state), [0.5]);
     assert_eq!(apply(&mut state, &old(0.75, 2)), ["risk_score", "score"]);
     assert_eq!(restored(&state), [0.75]);

@@ -38,7 +38,7 @@ fn roll(street: &Street) -> Vec<(&str, Option<Whereabouts>)> {
 
 #[test]
 fn the_desk_is_stored_from_its_level_on() {
-    for (level, is_stored) in [(Level::METRICS, false), (Level::DESK, true)] {
+    for (level, is_stored) in [(Level::PRIVACY, false), (Level::CITY, true)] {
         let mut state = State::new();
         let at = At { index: 1, term: 1, time_us: NOW_US };
         state.apply(at, &[Command::AgreeOn(level).encode()]).unwrap();

@@ -111,7 +111,7 @@ fn a_retry_with_other_content_is_refused() {
 
 #[test]
 fn a_log_of_level_18_replays_as_it_was_and_its_ids_are_still_known_afterwards() {
-    let mut street = street_at(Level::DEVICES);
+    let mut street = street_at(Level::V1);
     let case = press(&mut street, "s1");
     street.try_step(step(&case, Action::Ack, "wang")).unwrap();
     press(&mut street, "s2");
@@ -121,7 +121,7 @@ fn a_log_of_level_18_replays_as_it_was_and_its_ids_are_still_known_afterwards() 
     assert_eq!(logged.action_ids, ["c1"]);
     assert!(street.state.cases().alerts.subjects.is_empty());
     let seen = Command::StepSeenCase(Box::new(step(&case, Action::Close, "wang")), 1);
-    assert!(!Level::DEVICES.allows(&seen.encode()));
+    assert!(!Level::V1.allows(&seen.encode()));
     street.done(&Command::AgreeOn(Level::NEWEST));
     assert_eq!(call(&mut street, &case, "daughter").unwrap(), logged);
 }

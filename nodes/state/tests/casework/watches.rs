@@ -150,7 +150,7 @@ fn live_samples_that_no_model_reads_are_one_fault_from_their_level_on() {
         let missing = Coverage::new(&street.state, &street.state.monitor().rules).missing();
         missing.keys().any(|it| it.danger == "fall")
     };
-    let mut street = street_at(Level::DEVICES);
+    let mut street = street_at(Level::V1);
     wear(&mut street, 2, 9.8, None);
     street.done(&Command::AgreeOn(Level::V2));
     wear(&mut street, 2, 9.8, Some("replay"));

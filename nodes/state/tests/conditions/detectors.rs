@@ -42,7 +42,7 @@ fn a_button_and_a_detector_that_has_reported_once_are_no_faults() {
     for (class, first, level) in [
         ("sos", "heartbeat", Level::NEWEST),
         ("smoke", "smoke", Level::NEWEST),
-        ("smoke", "smoke", Level::DEVICES),
+        ("smoke", "smoke", Level::V1),
     ] {
         let mut street = Street::at_level(level, &Rules::initial(), 1);
         street.device("d", class, "w0");

@@ -38,7 +38,7 @@ fn an_id_that_is_used_for_ever_counts_each_content_once() {
 
 #[test]
 fn ids_from_before_the_upgrade_stay_known_and_hide_no_alarm() {
-    let mut street = home(Level::STREAM_SCORING);
+    let mut street = home(Level::DIGESTS);
     let beat = street.event("d", "heartbeat", 1.0, street.now_us);
     let sos =
         Event { kind: "sos".into(), event_time_us: street.now_us + MINUTE_US, ..beat.clone() };

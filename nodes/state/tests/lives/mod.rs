@@ -55,7 +55,7 @@ impl Run {
             }
         }
         for benefit in
-            Benefit::ALL.into_iter().filter(|it| *it != Benefit::Meals || level >= Level::BENEFITS)
+            Benefit::ALL.into_iter().filter(|it| *it != Benefit::Meals || level >= Level::CITY)
         {
             events::set_rate(&mut run, benefit, long_ago.month());
         }
@@ -72,7 +72,7 @@ impl Run {
     }
 
     fn is_upgraded(&self) -> bool {
-        self.node.state.level() >= Level::BENEFITS
+        self.node.state.level() >= Level::CITY
     }
 
     fn claim(&self, award: &Award) -> &claims::Claim {

@@ -22,8 +22,8 @@ fn set_district(office: &mut Office, code: &str, replace: bool) -> bool {
 
 #[test]
 fn a_cluster_keeps_its_district_from_the_upgrade_on() {
-    for (level, keeps) in [(Level::STREAM_SCORING, false), (Level::NEWEST, true)] {
-        let mut office = Office::at(Level::STREAM_SCORING);
+    for (level, keeps) in [(Level::DIGESTS, false), (Level::NEWEST, true)] {
+        let mut office = Office::at(Level::DIGESTS);
         office.in_force();
         office.says(JUNE_US, &Command::AgreeOn(level));
         office.row("region", &NEIGHBOUR);

@@ -99,7 +99,7 @@ impl Base {
     ) -> Vec<Operation> {
         let source = resolution::Cluster::import_number(self);
         let write = |entries: Vec<(Option<u64>, SealedIdentity)>| {
-            if self.registers.level >= state::Level::V2.0 {
+            if !self.registers.old_rules.ignores_repeats {
                 return Operation::ListedIdentities { source, entries };
             }
             Operation::Identities(

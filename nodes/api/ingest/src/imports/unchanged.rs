@@ -171,7 +171,7 @@ pub(super) fn keep_corrections(base: &Base, plan: &str, resolved: &mut Resolved)
         }
         let (feed, is_derived) =
             (format!("{plan}.{}", table.name), ["death_case", "absence"].contains(&table.name));
-        let is_merged = !is_derived && base.registers.level >= state::Level::V2.0;
+        let is_merged = !is_derived && !base.registers.old_rules.ignores_repeats;
         let is_of_staff = base.registers.feeds.get(&feed).is_some_and(|it| it.spec.is_of_staff());
         rows.retain_mut(|Row { source, cells, columns, deleted, .. }| {
             let cells = decode_row(cells).unwrap_or_default();

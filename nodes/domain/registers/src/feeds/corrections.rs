@@ -5,8 +5,8 @@
 
 use super::merge::Word;
 use super::{FeedSpec, Standing, Version, Write, bit, merge};
+use crate::Registers;
 use crate::imports::CORRECTION;
-use crate::{Registers, V2};
 use schema::civil::{WEARER, WEARING};
 use schema::table::{Cell, Table};
 
@@ -31,7 +31,7 @@ impl Corrections {
 
     /// `None` as long as some node stores rows as version 1.1 does.
     pub(crate) fn agreed(registers: &Registers, table: &Table) -> Option<Self> {
-        (registers.level >= V2).then(|| Self::of(registers, table))
+        (!registers.old_rules.ignores_repeats).then(|| Self::of(registers, table))
     }
 
     pub(super) fn is_of_staff(&self, version: Version) -> bool {

@@ -3,10 +3,10 @@
 use super::corrections;
 use super::spec::FeedSpec;
 use super::{Corrections, Merged, Version, Write};
+use crate::Writer;
 use crate::dead_letters::DeadLetter;
 use crate::history::key_text;
 use crate::imports::Recorder;
-use crate::{V2, Writer};
 use schema::Refusal;
 use schema::table::{Cell, Mode, Table, decode_row};
 use serde::{Deserialize, Serialize};
@@ -15,8 +15,6 @@ use std::sync::Arc;
 /// Feeds in one cluster. Imports need one for each plan and register.
 const FEEDS_MAX: usize = 256;
 const FEEDS_WITH_IMPORTS_MAX: usize = 4_096;
-/// From this level on a late row is kept in the history, and a repeated value replaces no correction.
-const DATED_LEVEL: u32 = 18;
 
 /// The time of a row that holds for all time.
 pub const ALL_TIME_US: i64 = schema::event::TIME_MIN_US + 86_400_000_000;
@@ -175,7 +173,9 @@ impl Writer<'_> {
     /// A row that was sent for all time holds from now on, if it changes a stored value.
     fn dated(&self, feeding: &Feeding, told: &ToldRow) -> Option<ToldRow> {
         let (table, registers) = (feeding.table, &self.registers);
-        (told.row.time_us == ALL_TIME_US && !feeding.shares_seq && registers.level >= V2)
+        (told.row.time_us == ALL_TIME_US
+            && !feeding.shares_seq
+            && !registers.old_rules.ignores_repeats)
             .then_some(())?;
         let cells = decode_row(&told.row.row).ok()?;
         let stored = registers.rows.get(table.name, &table.key_of(&cells).ok()?)?;
@@ -195,7 +195,8 @@ impl Writer<'_> {
         mut recorder: Option<&mut Recorder>,
     ) -> Outcome {
         let declared = self.registers.rows.site().table(feeding.table.name);
-        let widened = declared.and_then(|_| told.widened(feeding.table, self.registers.level));
+        let level = declared.and(self.registers.old_rules.columns_of_level);
+        let widened = level.and_then(|level| told.widened(feeding.table, level));
         let told = widened.as_ref().unwrap_or(told);
         let parts = match feeding.spec.site_parts(self.registers.rows.site(), told) {
             None => return self.take_recorded(feeding, told, recorder),
@@ -341,11 +342,12 @@ impl Writer<'_> {
         let version = if told.gone { version.taking_back() } else { version };
         let said = if told.gone { u64::MAX } else { told.said };
         let columns = feeding.spec.owned(table) & said & self.registers.agreed_columns(table.name);
-        let (level, released) = (self.registers.level, &feeding.released);
-        let corrections = (level >= V2).then_some(&feeding.corrections);
+        let (old, released) = (self.registers.old_rules, &feeding.released);
+        let corrections = (!old.ignores_repeats).then_some(&feeding.corrections);
         let mut write = Write { cells, columns, version, released, corrections };
         let key = table.key_of(cells).map_err(|error| error.to_string())?;
-        if (DATED_LEVEL..V2).contains(&level)
+        if old.ignores_repeats
+            && !old.ignores_row_dates
             && !(feeding.corrections.staff.is_empty() || feeding.shares_seq || told.gone)
             && !feeding.spec.is_of_staff()
             && let Some(stored) = self.registers.rows.standing(table, &key)
@@ -374,7 +376,7 @@ impl Writer<'_> {
             self.changes.upsert(table, row);
         }
         let is_news = matches!(merged, Ok(Merged::Written { .. } | Merged::Superseded));
-        if is_news && !told.gone && self.registers.level >= DATED_LEVEL {
+        if is_news && !told.gone && !old.ignores_row_dates {
             self.keep_earlier(table, &write);
         }
         merged.map_err(|error| error.to_string())

@@ -3,8 +3,8 @@
 use super::restated::{Restated, Reverted};
 use super::rows::RowEdit;
 use super::{CORRECTION, Imports, Kind, Phase, Recorder};
+use crate::Writer;
 use crate::feeds::FeedStatus;
-use crate::{V2, Writer};
 use imbl::OrdMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -205,7 +205,7 @@ impl Editor<'_, '_> {
                 if status.newest_us == *newest_us && before.rows > 0 {
                     status.newest_us = before.newest_us;
                 }
-                self.writer.registers.level < V2
+                self.writer.registers.old_rules.ignores_repeats
             }
         }
     }
@@ -214,7 +214,8 @@ impl Editor<'_, '_> {
         let (registers, subject) = (&self.writer.registers, hash(key));
         let later = registers.imports.newest_first().take_while(|it| it.0 > self.owner);
         let lists = later.filter(|it| it.1.is_in_force() && it.1.header.kind == Kind::Files);
-        registers.level >= V2 && lists.flat_map(|it| &it.1.journal).any(|it| it.has(subject))
+        !registers.old_rules.ignores_repeats
+            && lists.flat_map(|it| &it.1.journal).any(|it| it.has(subject))
     }
 
     /// Removes a feed that the import declared, once none of its rows is left.
@@ -223,7 +224,7 @@ impl Editor<'_, '_> {
         let (feed, import) = (registers.feeds.get(name)?, registers.imports.get(self.owner)?);
         let is_loaded = import.header.lists.iter().any(|it| it.plan == name);
         let is_own = feed.log_index >= import.first_index && !is_loaded;
-        (registers.level >= V2 && is_own && feed.status.rows == 0)
+        (!registers.old_rules.ignores_repeats && is_own && feed.status.rows == 0)
             .then(|| registers.feeds.remove(name))
     }
 }

@@ -6,7 +6,7 @@
 use super::journal::{Chunk, Edit, Editor, hash};
 use super::{Import, Recorder};
 use crate::feeds::{Standing, bit};
-use crate::{Registers, ToldRow, V2};
+use crate::{Registers, ToldRow};
 use schema::civil;
 use schema::table::{Cell, Table, decode_row};
 use serde::{Deserialize, Serialize};
@@ -57,8 +57,9 @@ impl Restated {
         stored: &Standing,
         row: &ToldRow,
     ) -> Option<Self> {
-        let number =
-            usize::from(registers.feeds.get(feed).filter(|_| registers.level >= V2)?.number);
+        let number = usize::from(
+            registers.feeds.get(feed).filter(|_| !registers.old_rules.ignores_repeats)?.number,
+        );
         let columns =
             (table.key..table.columns.len()).filter(|at| row.gone || row.said & bit(*at) != 0);
         columns.flat_map(|at| stored.versions(at)).find(|it| {

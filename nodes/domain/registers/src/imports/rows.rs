@@ -8,7 +8,7 @@ use crate::feeds::{
 };
 use crate::forgotten::identifiers;
 use crate::history::key_text;
-use crate::{DatedCell, DeadLetter, Fed, Registers, ToldRow, V2};
+use crate::{DatedCell, DeadLetter, Fed, Registers, ToldRow};
 use schema::personal::DEVICE_TEXTS;
 use schema::table::{Cell, Mode, Table};
 use schema::{Refusal, civil};
@@ -226,7 +226,9 @@ impl Editor<'_, '_> {
             return false;
         }
         let registers = &mut *self.writer.registers;
-        if registers.level >= V2 && is_replaced_contact(registers, table, &edit.key) == Some(true) {
+        if !registers.old_rules.ignores_repeats
+            && is_replaced_contact(registers, table, &edit.key) == Some(true)
+        {
             // The contact's identity is back, and an erasure must find it.
             registers.identities.note_withdrawal(table, &edit.key);
             return false;

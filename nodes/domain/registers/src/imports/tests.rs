@@ -41,7 +41,6 @@ impl Log {
     /// With the feeds `a` and `b`, and a resident `r0` who came without a feed.
     fn new() -> Self {
         let mut log = Self::default();
-        log.registers.level = u32::MAX;
         for feed in ["a", "b"] {
             let text =
                 format!("feed = '{feed}'\nversion = 1\ndepartment = '{feed}'\ntable = 'resident'");

@@ -1,7 +1,6 @@
 //! The whole district's devices at once.
 
 use super::engine::Conditions;
-use super::kept::Kept;
 use super::sight::{PlaceId, Sight};
 use super::tick::TICK_US;
 use super::verdict::{Spot, What};
@@ -66,8 +65,7 @@ fn a_district_of_heartbeat_timers_is_small_and_exact() {
     let first = store.slot(EntityKind::Device, "d").unwrap();
     assert_eq!(first, 0);
     let registers = Directory { rows: &rows, store: &store };
-    let mut engine =
-        Conditions::restore(Kept::default(), &rules(), &schema::Zone::DEFAULT, registers);
+    let mut engine = super::trial::new_conditions(&rules(), &schema::Zone::DEFAULT, registers);
     let mut out = Vec::new();
     engine.advance(NOW_US, registers, &mut out);
     let class = engine.class("door");

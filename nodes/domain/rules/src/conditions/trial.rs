@@ -60,6 +60,17 @@ pub struct Trial {
     same_hazard: Vec<Vec<String>>,
 }
 
+/// Conditions as a new cluster has them. The default ones are those of the first release, whose log they must replay.
+pub(super) fn new_conditions(rules: &Rules, zone: &Zone, registers: Directory<'_>) -> Conditions {
+    let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
+    pauses::allow_pauses(&mut conditions);
+    conditions.kept.states.is_enabled = true;
+    super::allow_signs(&mut conditions);
+    conditions.previous_mut().since_us = Some(0);
+    conditions.previous_mut().dropped_totals.get_or_insert_default();
+    conditions
+}
+
 impl Trial {
     pub fn new(rules: &Rules, handled_us: i64) -> Self {
         Self::with_kinds(rules, Kinds::default(), &Zone::DEFAULT, handled_us)
@@ -69,12 +80,7 @@ impl Trial {
     pub fn with_kinds(rules: &Rules, kinds: Kinds, zone: &Zone, handled_us: i64) -> Self {
         let (rows, store) = (Rows::default(), SlotTable::new(kinds));
         let registers = Directory { rows: &rows, store: &store };
-        let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
-        pauses::allow_pauses(&mut conditions);
-        conditions.kept.states.is_enabled = true;
-        super::allow_signs(&mut conditions);
-        conditions.previous_mut().since_us = Some(0);
-        conditions.previous_mut().dropped_totals.get_or_insert_default();
+        let conditions = new_conditions(rules, zone, registers);
         let (assignments, zone) = (Assignments::default(), zone.clone());
         let (open, found) = (BTreeMap::new(), Vec::new());
         let same_hazard = Vec::new();

@@ -53,6 +53,6 @@ pub use owed::{
     Whereabouts,
 };
 pub use paper::Paper;
-pub use room::Claims;
+pub use room::{Claims, OldRules};
 pub use statement::{Could, Member, Paid, statement};
 pub use step::{Addition, Application, ClaimStep, Grant, Said};

@@ -42,12 +42,17 @@ pub struct Claims {
     /// A copy from the registers.
     #[serde(skip)]
     pub merges: crate::Merges,
-    /// All nodes follow merges, movers and withdrawn policies, and withdraw unpaid raises.
     #[serde(skip)]
-    pub follows_corrections: bool,
-    /// All nodes give a household's grant back to an applicant whose death or departure is undone.
-    #[serde(skip)]
-    pub reverts_succession: bool,
+    pub old_rules: OldRules,
+}
+
+/// What earlier releases did otherwise, for the replay of their logs. The default is today's behaviour.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct OldRules {
+    /// Merges, movers and withdrawn policies are not followed, and an unpaid raise is not withdrawn.
+    pub ignores_corrections: bool,
+    /// A household's grant does not go back to an applicant whose death or departure is undone.
+    pub keeps_succession: bool,
 }
 
 impl Claims {

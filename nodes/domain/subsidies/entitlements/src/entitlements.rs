@@ -29,15 +29,6 @@ pub struct Records<'a> {
     pub money: &'a dyn Fn(&str, Month, &Together) -> Vec<Money>,
 }
 
-/// How much is done at once, and by which rules.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Pace {
-    /// So many people are matched anew at most. Whose rows have changed come on top.
-    pub people: usize,
-    /// Policies count for each other: of some only the highest amount is due, and what some pay is income.
-    pub is_joined: bool,
-}
-
 /// Somebody begins or ceases to match a policy in full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Transition<'a> {
@@ -58,7 +49,6 @@ pub struct Entitlements {
     pub(crate) district: Option<String>,
     district_source: DistrictSource,
     pub(crate) zone: Zone,
-    pub(crate) is_joined: bool,
     /// How everybody matches, since all were looked at last.
     pub(crate) shown: Matches,
     sweep: Option<Sweep>,
@@ -85,30 +75,24 @@ impl Entitlements {
     pub fn restore(
         texts: PolicyTexts,
         matching: Option<&Matching>,
-        (now_us, zone, is_joined): (i64, Zone, bool),
+        now_us: i64,
+        zone: Zone,
         district_source: DistrictSource,
         records: Records<'_>,
     ) -> Self {
-        let mut restored = Self {
-            texts,
-            district_source,
-            zone,
-            is_joined,
-            has_new_texts: true,
-            ..Self::default()
-        };
+        let mut restored =
+            Self { texts, district_source, zone, has_new_texts: true, ..Self::default() };
         let Some(stored) = matching else {
-            let pace = Pace { people: usize::MAX, is_joined };
-            restored.settle(now_us, records, pace, &mut |_| {});
+            restored.settle(now_us, records, usize::MAX, &mut |_| {});
             return restored;
         };
         let on = |day: i32| Moment::on(Date::of_days(day).unwrap_or(Date::LAST));
         let old = Arc::new(PoliciesInForce::of_texts(&restored.texts, &stored.texts));
-        let view = View::new(old, (stored.district.clone(), stored.is_joined), on(stored.day));
+        let view = View::new(old, stored.district.clone(), on(stored.day));
         let mut all = Sweep::new(view, true, &restored.shown);
         all.advance((usize::MAX, None), records, &restored.shown);
         restored.shown = all.finish().0;
-        restored.renew(records.rows, is_joined);
+        restored.renew(records.rows);
         let view = restored.view(on(stored.new_day));
         restored.sweep = Some(Sweep::restore(view, stored, records, &restored.shown));
         restored
@@ -122,7 +106,6 @@ impl Entitlements {
             policies: Arc::clone(&self.policies),
             district: self.district.clone(),
             zone: self.zone.clone(),
-            is_joined: self.is_joined,
             ..Self::default()
         }
     }
@@ -139,9 +122,9 @@ impl Entitlements {
         self.district_source = source;
     }
 
-    /// What the policies in force are to each other; nothing before all nodes know it.
+    /// What the policies in force are to each other.
     pub fn together(&self) -> Together {
-        if self.is_joined { self.policies.together.clone() } else { Together::default() }
+        self.policies.together.clone()
     }
 
     /// How far everybody is matched anew, for a snapshot; nothing where nobody is.
@@ -169,12 +152,12 @@ impl Entitlements {
         if text.len() <= TEXT_BYTES_MAX {
             self.fits(text)?;
         }
-        self.texts.push(at, (text, author), self.is_joined, changes)
+        self.texts.push(at, text, author, changes)
     }
 
     /// Refuses a text that would make a circle with those in force. What has other faults is somebody else's.
     fn fits(&mut self, text: &str) -> Result<(), Refusal> {
-        let Some(policy) = self.is_joined.then(|| Policy::parse(text).ok()).flatten() else {
+        let Ok(policy) = Policy::parse(text) else {
             return Ok(());
         };
         if self.has_new_texts {
@@ -290,16 +273,16 @@ impl Entitlements {
         !self.ask(|policies| !policies.is_empty())
     }
 
-    /// Matches whoever was marked and, as far as the pace allows, whose day has come or whom a new text concerns.
+    /// Matches whoever was marked and, up to `people_max`, whose day has come or whom a new text concerns.
     /// Tells what changed by it, in the order of keys.
     pub fn settle(
         &mut self,
         now_us: i64,
         records: Records<'_>,
-        pace: Pace,
+        people_max: usize,
         tell: &mut dyn FnMut(Transition<'_>),
     ) {
-        let is_new = self.renew(records.rows, pace.is_joined);
+        let is_new = self.renew(records.rows);
         self.begin(is_new, Moment::at(now_us, &self.zone));
         let marked = std::mem::take(&mut self.marked);
         let Some(mut sweep) = self.sweep.take() else {
@@ -307,7 +290,7 @@ impl Entitlements {
             return;
         };
         sweep.follow(&marked, records);
-        if !sweep.advance((pace.people, None), records, &self.shown) {
+        if !sweep.advance((people_max, None), records, &self.shown) {
             self.shown.match_again(&marked, records, tell);
             self.sweep = Some(sweep);
             return;
@@ -318,7 +301,7 @@ impl Entitlements {
     }
 
     /// Reads new texts and regions. True where people may match in another way by them.
-    fn renew(&mut self, rows: &Rows, is_joined: bool) -> bool {
+    fn renew(&mut self, rows: &Rows) -> bool {
         let has_new_texts = std::mem::take(&mut self.has_new_texts);
         if has_new_texts {
             self.policies = Arc::new(PoliciesInForce::of(&self.texts, &self.policies));
@@ -329,17 +312,11 @@ impl Entitlements {
             is_new |= district != self.district;
             self.district = district;
         }
-        if std::mem::replace(&mut self.is_joined, is_joined) != is_joined {
-            is_new |= !self.policies.stand_alone();
-            if self.shown.view.policies.stand_alone() {
-                self.shown.view.is_joined = is_joined;
-            }
-        }
         is_new
     }
 
     fn view(&self, moment: Moment) -> View {
-        View::new(Arc::clone(&self.policies), (self.district.clone(), self.is_joined), moment)
+        View::new(Arc::clone(&self.policies), self.district.clone(), moment)
     }
 
     /// Begins to match everybody anew, or all whose day has come, where there is a reason.

@@ -71,7 +71,7 @@ impl<'a> Gathered<'a> {
             income,
         };
         it.own = it.values(None, &it.resident)?;
-        if entitlements.is_joined && entitlements.policies.counts_income && known.asks_for_income {
+        if entitlements.policies.counts_income && known.asks_for_income {
             it.add_income();
         }
         for (key, row) in

@@ -41,7 +41,7 @@ pub use answered::{Answered, Asked};
 pub use check::check;
 pub use dated::{Dated, Gone, ever_members, housemates};
 pub use district::DistrictSource;
-pub use entitlements::{Entitlements, Pace, Records, Transition};
+pub use entitlements::{Entitlements, Records, Transition};
 pub use help::help_of;
 pub use income::Money;
 pub use inputs::{Input, Of, told};

@@ -17,8 +17,8 @@ pub(crate) struct View {
     pub(crate) policies: Arc<PoliciesInForce>,
     /// How the codes of regions in the district begin.
     pub(crate) district: Option<String>,
-    /// Policies count for each other.
-    pub(crate) is_joined: bool,
+    /// Of a group only the highest amount is due, and what some policies pay is income for others.
+    pub(crate) combines_policies: bool,
     pub(crate) moment: Moment,
     pub(crate) turns: Turns,
 }
@@ -35,11 +35,11 @@ pub(crate) struct Matches {
 impl View {
     pub(crate) fn new(
         policies: Arc<PoliciesInForce>,
-        (district, is_joined): (Option<String>, bool),
+        district: Option<String>,
         moment: Moment,
     ) -> Self {
         let turns = Turns::of(&policies, &moment);
-        Self { policies, district, is_joined, moment, turns }
+        Self { policies, district, combines_policies: true, moment, turns }
     }
 
     /// The same on another day.
@@ -53,7 +53,7 @@ impl View {
 
 impl Default for Matches {
     fn default() -> Self {
-        let view = View::new(Arc::default(), (None, false), Moment::at(0, &schema::Zone::DEFAULT));
+        let view = View::new(Arc::default(), None, Moment::at(0, &schema::Zone::DEFAULT));
         Self::new(view, Everybody::default())
     }
 }

@@ -171,11 +171,6 @@ impl PoliciesInForce {
         self.reads_members || self.counts_income
     }
 
-    /// What each of them gives is the same whatever the others give.
-    pub(crate) fn stand_alone(&self) -> bool {
-        self.highest.is_empty() && !self.counts_income
-    }
-
     /// The bits of those that are due in full and outdone by another one of their group.
     pub(crate) fn outdone<T: Ord + Copy>(&self, due: &[(u8, T)]) -> u64 {
         let mut outdone = 0;

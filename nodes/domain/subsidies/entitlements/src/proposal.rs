@@ -132,8 +132,9 @@ impl Proposal {
     ) -> String {
         let today = Moment::at(now_us, &self.zone).today;
         // Income is taken as registers have it, and nothing else that people are given counts.
-        let joined = (self.district.clone(), false);
-        let view = View::new(Arc::clone(&self.policies), joined, Moment::of(today, month));
+        let view =
+            View::new(Arc::clone(&self.policies), self.district.clone(), Moment::of(today, month));
+        let view = View { combines_policies: false, ..view };
         let found = (records, Assessments::Kept(records.rows));
         let mut round = Round::new(&view, found).with_later_texts();
         let newest = self.policies.all.last().map_or(0, |placed| placed.slot);

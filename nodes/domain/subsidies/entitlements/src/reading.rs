@@ -65,9 +65,7 @@ impl Entitlements {
         let due = ids.map(|policy| self.due((policy, resident), &row, moment, records));
         let (mut due, amounts): (Vec<Due>, Vec<Exact>) =
             due.collect::<Result<Vec<_>, _>>()?.into_iter().unzip();
-        if self.is_joined {
-            self.only_the_highest(&mut due, &amounts);
-        }
+        self.only_the_highest(&mut due, &amounts);
         Ok(due)
     }
 

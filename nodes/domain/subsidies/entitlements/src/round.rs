@@ -49,7 +49,7 @@ impl<'a> Round<'a> {
         let (mut full, mut partial, mut looks) = (0, 0, None);
         let view = self.view;
         let turns = view.turns.otherwise;
-        let has_groups = view.is_joined && !view.policies.highest.is_empty();
+        let has_groups = view.combines_policies && !view.policies.highest.is_empty();
         let mut due: Vec<(u8, Exact)> = Vec::new();
         let mut next = None;
         let lives = self.ask((key, resident), &mut next, &mut |placed, asked, people| {
@@ -95,7 +95,7 @@ impl<'a> Round<'a> {
         let person = Person::find(rows, (key, resident.clone()), moment, looked);
         person.read(policies, view.district.as_deref(), &mut self.values);
         *next = person.turn;
-        let counts = view.is_joined && policies.counts_income;
+        let counts = view.combines_policies && policies.counts_income;
         let income = counts.then(|| Income::find(policies, self.records, (key, resident), moment));
         *next = earlier(*next, income.as_ref().and_then(|income| income.turn));
         let members = policies.reads_members.then(|| self.household(resident, next)).flatten();

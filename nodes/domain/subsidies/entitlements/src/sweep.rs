@@ -33,12 +33,13 @@ pub(crate) struct Sweep {
 /// What a snapshot has of it. All else follows from that, the registers and the texts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Matching {
-    /// By which texts people are shown until it is over: their bits and digests, the day in days since 1970, the
-    /// district, and whether they count for each other.
+    /// By which texts people are shown until it is over: their bits and digests, the day in days since 1970, and the
+    /// district.
     pub(crate) texts: Vec<(u8, String)>,
     pub(crate) day: i32,
     pub(crate) district: Option<String>,
-    pub(crate) is_joined: bool,
+    /// Always true. The stored layout has it.
+    combines_policies: bool,
     /// The day for which people are matched anew.
     pub(crate) new_day: i32,
     pub(crate) is_full: bool,
@@ -141,13 +142,13 @@ impl Sweep {
     }
 
     pub(crate) fn stored(&self, shown: &Matches) -> Matching {
-        let View { policies, district, is_joined, moment, .. } = &shown.view;
+        let View { policies, district, moment, .. } = &shown.view;
         let texts = policies.all.iter().map(|each| (each.slot, each.known.digest.clone()));
         Matching {
             texts: texts.collect(),
             day: moment.day,
             district: district.clone(),
-            is_joined: *is_joined,
+            combines_policies: true,
             new_day: self.to.moment.day,
             is_full: self.is_full,
             behind: self.behind.clone(),

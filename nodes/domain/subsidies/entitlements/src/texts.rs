@@ -104,8 +104,8 @@ impl PolicyTexts {
     pub(crate) fn push(
         &mut self,
         at: At,
-        (text, author): (&str, &str),
-        is_joined: bool,
+        text: &str,
+        author: &str,
         changes: &mut Changes,
     ) -> Result<PolicyText, Refusal> {
         check_actor(author)?;
@@ -134,7 +134,7 @@ impl PolicyTexts {
         let is_known = |id: &&String| **id == policy.id || self.of(id).next().is_some();
         let unknown = policy.not_with().iter().filter(|id| !is_known(id));
         warnings.extend(unknown.map(|id| format!("not_with: no policy {id:?} is known here")));
-        let higher_of = policy.higher_of().filter(|_| is_joined).map(str::to_owned);
+        let higher_of = policy.higher_of().map(str::to_owned);
         let unknown = higher_of.iter().filter(|id| !is_known(id));
         warnings.extend(unknown.map(|id| format!("higher_of: no policy {id:?} is known here")));
         let known = PolicyText {

@@ -230,10 +230,10 @@ fn the_feed_of_undone_imports_goes_in_any_order_and_keeps_its_number() {
 #[test]
 fn an_identity_from_version_1_1_stays_while_a_later_list_has_the_person() {
     let mut log = Log::new();
-    log.registers.level = 18;
+    log.registers.old_rules.ignores_repeats = true;
     let [_, december] = ["none", "account"].map(|it| log.import([identity("r1", it)]));
     let january = log.import([rows("a", vec![row("r1", "x", 1, 1)])]);
-    log.registers.level = crate::V2;
+    log.registers.old_rules.ignores_repeats = false;
     log.undo(december);
     assert_eq!(log.registers.identities.get("r1").unwrap().ciphertext(), b"account");
     log.undo(january);

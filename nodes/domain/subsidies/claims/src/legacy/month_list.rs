@@ -173,24 +173,6 @@ impl Claims {
         Some(DrawnUp { month, raised: drawing.raised, to_look_at: drawing.to_look_at })
     }
 
-    /// Draws up the list of the month after the last one at once.
-    pub fn draw_up(
-        &mut self,
-        at: At,
-        month: Month,
-        assessor: &dyn Assessor,
-        books: &mut Books<'_>,
-    ) -> Result<DrawnUp, Refusal> {
-        self.begin_list(at, month, assessor)?;
-        let mut left = usize::MAX;
-        loop {
-            let to = (assessor, &mut *books);
-            if let Some(drawn) = self.draw_on(at, &mut left, to, &mut Vec::new()) {
-                return Ok(drawn);
-            }
-        }
-    }
-
     /// Whom somebody decides about while a list is drawn up is looked at first: the decision is for the next list.
     pub(crate) fn look_first(
         &mut self,

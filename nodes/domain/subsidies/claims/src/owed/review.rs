@@ -89,7 +89,8 @@ impl Review {
         }
         let succeeded = self.revert_succession(&account).or_else(|| self.succeed(&account));
         let succeeded = succeeded.map(|(claim, basis)| {
-            if basis.former.len() > account.basis.former.len() && claims.reverts_succession {
+            if basis.former.len() > account.basis.former.len() && !claims.old_rules.keeps_succession
+            {
                 claims.bases.succeeded.insert(claim.id.clone());
             } else if basis.former.len() < account.basis.former.len() {
                 claims.bases.succeeded.remove(&claim.id);

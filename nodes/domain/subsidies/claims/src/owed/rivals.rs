@@ -66,7 +66,7 @@ pub(super) fn of<'a>(account: &Account<'a>) -> Vec<Account<'a>> {
         let mates =
             of.applicants().filter(|_| of.household.is_some() || !of.policy.not_with().is_empty());
         let mut mates: Vec<&str> = mates.flat_map(|it| context.facts.housemates(it)).collect();
-        if context.claims.follows_corrections && of.household.is_some() {
+        if !context.claims.old_rules.ignores_corrections && of.household.is_some() {
             // Somebody who moved in or out connects the applicants of two households.
             mates = mates.into_iter().flat_map(|it| context.facts.housemates(it)).collect();
             mates.sort_unstable();
@@ -201,7 +201,7 @@ pub(super) fn settle<'a>(
             it.context.facts.group_of(&claim.policy).iter().position(|id| *id == claim.policy);
         (waits, Reverse(row.due.due_fen), place)
     });
-    if view != View::Exclusions && account.context.claims.follows_corrections {
+    if view != View::Exclusions && !account.context.claims.old_rules.ignores_corrections {
         super::movers::count_once(&mut entries, month);
     }
     credit(&mut entries, month, MonthDue::balance);

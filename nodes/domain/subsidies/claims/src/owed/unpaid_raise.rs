@@ -14,7 +14,7 @@ pub(super) fn withdrawal(account: &Account<'_>, rows: &[Settled]) -> Option<Act>
             .map(|it| &it.due)
             .filter(|it| it.policy_fen.is_some_and(|fen| fen < it.awarded_fen))
     };
-    too_high().next().filter(|_| account.context.claims.follows_corrections)?;
+    too_high().next().filter(|_| !account.context.claims.old_rules.ignores_corrections)?;
     let mut standing = Vec::new();
     for act in claim.acts.iter().filter(|act| !act.rates.is_empty()) {
         if act.effect == Effect::Annul {

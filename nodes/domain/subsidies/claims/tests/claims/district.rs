@@ -49,8 +49,6 @@ impl District {
     pub(crate) fn with(born: &str, policy: &str) -> Self {
         let mut district = Self::default();
         district.claims.begin_dating(month("2000-01"));
-        district.claims.follows_corrections = true;
-        district.claims.reverts_succession = true;
         district.book.push(policy);
         district.book.learn("r1", "2000-01-01", "出生", born);
         district.book.learn("r1", "2000-01-01", "户籍区", "本区");

@@ -1,6 +1,6 @@
 //! Registers and entitlements together, as a state holds them.
 
-use entitlements::{Entitlements, Matching, Money, Pace, PolicyText, Records, Transition};
+use entitlements::{Entitlements, Matching, Money, PolicyText, Records, Transition};
 use policies::{Month, Together};
 use registers::{Follower, Registers, Rows, Writer};
 use schema::table::{Cell, Table, encode_row};
@@ -91,8 +91,8 @@ impl District {
             given.get(resident).cloned().unwrap_or_default()
         };
         let records = Records { money: &money, ..records(&self.registers.rows) };
-        let pace = Pace { people: self.people.unwrap_or(usize::MAX), is_joined: true };
-        self.entitlements.settle(self.now_us, records, pace, &mut tell);
+        let people_max = self.people.unwrap_or(usize::MAX);
+        self.entitlements.settle(self.now_us, records, people_max, &mut tell);
         said
     }
 
@@ -109,7 +109,8 @@ impl District {
         Entitlements::restore(
             texts,
             matching.as_ref(),
-            (self.now_us, schema::Zone::DEFAULT, true),
+            self.now_us,
+            schema::Zone::DEFAULT,
             source,
             records,
         )

@@ -1,0 +1,47 @@
+//! Version 1.1, commit 0eb85b17. Its nodes run beside this program during a rolling upgrade.
+
+use super::{OldRule, Release};
+use crate::{Level, State};
+use schema::At;
+
+const LEVEL: Level = Level::V1;
+pub(super) const RELEASE: Release = Release { level: LEVEL, set_rules, convert };
+
+const RULE: OldRule = OldRule { last: LEVEL };
+/// An alarm's result is not recorded, and undated or late device alarms are not doubted or revoked.
+pub(crate) const NO_ALARM_RESULTS: OldRule = RULE;
+/// No entry sets the log's time back.
+pub(crate) const TIME_NEVER_GOES_BACK: OldRule = RULE;
+/// A reading that another gateway or file brings again counts twice.
+pub(crate) const COUNTS_COPIES: OldRule = RULE;
+/// The desk accepts a reused id with other content, and a meeting with somebody recorded as dead.
+pub(crate) const UNCHECKED_DESK_STEPS: OldRule = RULE;
+/// A device's fault opens after all events of its batch.
+pub(crate) const FAULTS_OPEN_AFTER_THE_BATCH: OldRule = RULE;
+/// The newest packet of a summarized watch is not kept.
+pub(crate) const NO_LAST_PACKETS: OldRule = RULE;
+/// A position is as old as its event.
+pub(crate) const IGNORES_POSITION_TIME: OldRule = RULE;
+/// An erasure leaves mentions of the person in other people's rows.
+pub(crate) const ERASURE_KEEPS_MENTIONS: OldRule = RULE;
+/// A device whose samples no model reads has no fault.
+pub(crate) const IGNORES_UNREAD_SAMPLES: OldRule = RULE;
+/// A false alarm or a test still counts towards a task.
+pub(crate) const DISMISSED_ALARMS_MAKE_TASKS: OldRule = RULE;
+/// The owner's first password need not be changed.
+pub(crate) const FIRST_PASSWORD_STAYS: OldRule = RULE;
+
+fn set_rules(state: &mut State) {
+    state.cases.old_rules.silences_any_danger = true;
+    state.cases.old_rules.accepts_stale_steps = true;
+    state.registers.old_rules.ignores_repeats = true;
+}
+
+fn convert(state: &mut State, _: At, _: Level) {
+    rules::allow_signs(&mut state.monitor.conditions);
+}
+
+/// This version had no founding command, and took an early or eventless first agreement for it.
+pub(super) fn is_founding(state: &State, at: At, level: Level) -> bool {
+    level == LEVEL && state.level == Level::FIRST && (state.events_total == 0 || at.index < 32)
+}
