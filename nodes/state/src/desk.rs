@@ -21,20 +21,20 @@ pub struct Desk {
     pub pages: Pages,
     /// The newest first.
     pub backups: Vector<SentBackup>,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub tasks: tasks::Tasks,
     /// The notice channels that were set up in the console, by name. The vault has encrypted their settings.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub channels: OrdMap<String, Vec<u8>>,
     /// By the id of an open case.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub positions: OrdMap<String, crate::positions::Position>,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub covers: crate::protection::Remembered,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub(crate) alarms: crate::alarms::AlarmCounters,
     /// When the cluster was founded, if that was by a program whose clusters start with the safety models.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub founded_us: Option<i64>,
 }
 

@@ -55,7 +55,7 @@ fn what_is_new_is_written_from_the_entry_on_by_which_all_agree() {
     assert_eq!(state.to_bytes().unwrap()[0], 9);
     assert_eq!(apply(&mut state, &Command::AgreeOn(Level::NEWEST)), Reply::Done);
     let bytes = state.to_bytes().unwrap();
-    assert_eq!(bytes[0], 10);
+    assert_eq!(bytes[0], 11);
     let mut again = State::from_reader(&mut bytes.as_slice()).unwrap();
     assert!(again.to_bytes().unwrap() == bytes);
     assert_eq!(again.level(), Level::NEWEST);
@@ -166,7 +166,7 @@ fn what_only_a_newer_program_knows_is_refused_in_so_many_words() {
     let refused = State::from_reader(&mut bytes.as_slice()).unwrap_err().to_string();
     assert!(refused.contains("section \"payments\" of version 1"), "{refused}");
     assert!(refused.contains("update this node"), "{refused}");
-    for (version, said) in [(11, "update this node"), (8, "never released")] {
+    for (version, said) in [(12, "update this node"), (8, "never released")] {
         let refused = State::from_reader(&mut [version, 0].as_slice()).unwrap_err().to_string();
         assert!(refused.contains(said), "{refused}");
     }

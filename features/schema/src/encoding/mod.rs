@@ -1,5 +1,6 @@
 //! Binary and text encodings of rows and numbers.
 
+pub mod added;
 pub(crate) mod cell_ref;
 pub(crate) mod encoded_rows;
 pub mod fixed;

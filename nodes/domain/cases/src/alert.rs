@@ -285,8 +285,8 @@ pub struct Alerts {
     changed: OrdSet<(u64, String)>,
     /// Alerts by the case that stands for them: [`Alert::stood_for_by`].
     behind: OrdSet<(String, String)>,
-    /// By the id of the case. Stored in a section of its own.
-    #[serde(skip)]
+    /// By the id of the case.
+    #[serde(default, with = "schema::added")]
     pub subjects: OrdMap<String, Arc<crate::Subjects>>,
 }
 

@@ -111,8 +111,7 @@ pub struct Casework {
     pub rosters: Rosters,
     pub outbox: Outbox,
     pub silences: PlaceSilences,
-    /// Stored in a section of its own.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub check_ins: CheckIns,
 }
 

@@ -15,8 +15,7 @@ const REASON_BYTES_MAX: usize = 500;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Forgotten {
     keys: OrdSet<String>,
-    /// Stored in a section of its own.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub erasures: Erasures,
 }
 

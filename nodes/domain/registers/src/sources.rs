@@ -108,10 +108,9 @@ impl SourceProgress {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SourceStates {
     states: OrdMap<String, SourceState>,
-    /// Stored in a section of its own, as is `progress`.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub senders: OrdMap<String, Sender>,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub progress: OrdMap<String, SourceProgress>,
 }
 

@@ -87,8 +87,7 @@ pub struct Shelf {
     /// The cluster's, which is stored with its settings.
     #[serde(skip)]
     pub zone: Zone,
-    /// Stored in a section of its own.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub packs: crate::Packs,
     kept: OrdMap<String, Arc<Saved>>,
     steps: u64,

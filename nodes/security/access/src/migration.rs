@@ -15,7 +15,7 @@ use std::sync::Arc;
 /// The digits of 1000-01-01. As a number of days it lies beyond the year 9999, where no correct end does.
 const DIGITS_MIN: i64 = 10_000_101;
 
-/// What accounts have from level 10 on, by their names. It is a section of its own in a snapshot.
+/// What accounts have from level 10 on, by their names. Snapshots up to 1.1 have it as a section of its own.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Extension {
     pub(crate) authenticators: OrdMap<String, Authenticator>,
@@ -48,7 +48,7 @@ impl Access {
         self.roles.is_upgraded
     }
 
-    /// For a snapshot; `None` before the upgrade.
+    /// For such a snapshot; `None` before the upgrade.
     pub fn extension(&self) -> Option<&Extension> {
         self.is_upgraded().then_some(&self.extension)
     }

@@ -88,7 +88,7 @@ fn before_upgrade() -> BTreeMap<String, Role> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Roles {
     own: OrdMap<String, Arc<Role>>,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub(crate) is_upgraded: bool,
 }
 

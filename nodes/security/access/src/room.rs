@@ -38,7 +38,7 @@ pub struct Access {
     pub(crate) emergencies: Emergencies,
     pub(crate) proposals: Proposals,
     pub(crate) diary: Diary,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub(crate) extension: Extension,
 }
 

@@ -30,6 +30,8 @@ pub(crate) const IGNORES_UNREAD_SAMPLES: OldRule = RULE;
 pub(crate) const DISMISSED_ALARMS_MAKE_TASKS: OldRule = RULE;
 /// The owner's first password need not be changed.
 pub(crate) const FIRST_PASSWORD_STAYS: OldRule = RULE;
+/// Snapshots are written as `layouts.rs` has them.
+pub(crate) const POSITIONAL_SNAPSHOTS: OldRule = RULE;
 
 fn set_rules(state: &mut State) {
     state.cases.old_rules.silences_any_danger = true;

@@ -5,6 +5,7 @@
 //!
 //! Each file has the rules that ended with its level. Other code asks for one by name, and names no level.
 
+pub(crate) mod layouts;
 mod level_0;
 mod level_10;
 mod level_16;

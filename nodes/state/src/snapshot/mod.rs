@@ -1,13 +1,12 @@
 //! The whole state as bytes and back, a version byte first.
 //!
-//! Version 10 is a list of named sections (`section.rs`), each with a version of its own. A section that is
-//! missing is empty, so an older snapshot opens; one that is not known is of a newer program, and the node
-//! has to be updated. Version 9 is what the program of commit a796ad9 writes and reads: it is written while
-//! the nodes have not agreed on more ([`State::level`]), and read for ever.
+//! It is a list of named sections (`section.rs`, `table.rs`), each with a version of its own. A section that is
+//! missing is empty; one that is not known is of a newer program, and the node has to be updated. The layouts of
+//! the releases are in `migrate/layouts.rs`.
 
 mod restore;
-mod section;
-mod table;
+pub(crate) mod section;
+pub(crate) mod table;
 
 use super::dedup::Order;
 use super::subsidies::Underway;
@@ -30,108 +29,95 @@ use saved::Shelf;
 use schema::Kinds;
 use schema::lake::Seals;
 use scores::{ModelRecord, Scores, Scoring, Views, Watched};
-use section::damaged;
 use serde::{Deserialize, Serialize};
 use std::io::{Read, Result};
 use std::sync::Arc;
 
-/// One run of parts in a fixed order.
-const WHOLE: u8 = 9;
-const SECTIONS: u8 = 10;
+const VERSION: u8 = 11;
 
 /// The parts of a snapshot, all but the features. Version 9 has them in this order, for ever. Of what is
 /// remembered of events a frozen state has the keys alone, of the registers the pages.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Parts<Registered, Seen> {
-    applied: u64,
-    clock_us: i64,
-    rows: Registered,
-    dedup: Seen,
-    alerts: Alerts,
-    casework: Casework,
-    rules: Rules,
-    rule_history: RuleHistory,
-    conditions: Kept,
-    registry: Registry,
-    models: OrdMap<(String, String), Arc<ModelRecord>>,
-    model_indexes: OrdMap<(String, String), u64>,
-    views: Views,
-    scores: Scores,
-    ledger: Ledger,
-    watched: Watched,
+pub(crate) struct Parts<Registered, Seen> {
+    pub(crate) applied: u64,
+    pub(crate) clock_us: i64,
+    pub(crate) rows: Registered,
+    pub(crate) dedup: Seen,
+    pub(crate) alerts: Alerts,
+    pub(crate) casework: Casework,
+    pub(crate) rules: Rules,
+    pub(crate) rule_history: RuleHistory,
+    pub(crate) conditions: Kept,
+    pub(crate) registry: Registry,
+    pub(crate) models: OrdMap<(String, String), Arc<ModelRecord>>,
+    pub(crate) model_indexes: OrdMap<(String, String), u64>,
+    pub(crate) views: Views,
+    pub(crate) scores: Scores,
+    pub(crate) ledger: Ledger,
+    pub(crate) watched: Watched,
     #[serde(skip)]
-    model_assignments: scores::Assignments,
-    checks: Checks,
-    once: Once,
-    feeds: Feeds,
-    tombstones: Tombstones,
-    dead_letters: DeadLetters,
-    events_total: u64,
-    alerts_total: u64,
-    hash: [u8; 32],
+    pub(crate) model_assignments: scores::Assignments,
+    pub(crate) checks: Checks,
+    pub(crate) once: Once,
+    pub(crate) feeds: Feeds,
+    pub(crate) tombstones: Tombstones,
+    pub(crate) dead_letters: DeadLetters,
+    pub(crate) events_total: u64,
+    pub(crate) alerts_total: u64,
+    pub(crate) hash: [u8; 32],
 }
 
 /// The state as it was at one moment. What is large is shared with the state, which copies what it
 /// changes from then on: freezing takes no time that anybody waits for.
 #[derive(Debug)]
 pub struct FrozenState {
-    sources: registers::SourceStates,
-    level: Level,
-    parts: Parts<FrozenRows, Order>,
-    readings: Order,
-    past: registers::Past,
-    features: FrozenStore,
-    kinds: Kinds,
-    samples: SampleBuffer,
-    backfill: Option<(Job, FrozenStore)>,
-    texts: PolicyTexts,
-    claims: Claims,
-    payouts: Payouts,
-    canteen: Canteen,
-    access: Access,
-    underway: Underway,
-    forgotten: Forgotten,
-    identities: registers::identities::Identities,
-    imports: registers::imports::Imports,
-    saved: Shelf,
-    desk: crate::Desk,
-    retention: crate::Retention,
-    city: crate::city::City,
-    seals: Seals,
+    pub(crate) sources: registers::SourceStates,
+    pub(crate) level: Level,
+    pub(crate) parts: Parts<FrozenRows, Order>,
+    pub(crate) readings: Order,
+    pub(crate) past: registers::Past,
+    pub(crate) features: FrozenStore,
+    pub(crate) kinds: Kinds,
+    pub(crate) samples: SampleBuffer,
+    pub(crate) backfill: Option<(Job, FrozenStore)>,
+    pub(crate) texts: PolicyTexts,
+    pub(crate) claims: Claims,
+    pub(crate) payouts: Payouts,
+    pub(crate) canteen: Canteen,
+    pub(crate) access: Access,
+    pub(crate) underway: Underway,
+    pub(crate) forgotten: Forgotten,
+    pub(crate) identities: registers::identities::Identities,
+    pub(crate) imports: registers::imports::Imports,
+    pub(crate) saved: Shelf,
+    pub(crate) desk: crate::Desk,
+    pub(crate) retention: crate::Retention,
+    pub(crate) city: crate::city::City,
+    pub(crate) seals: Seals,
 }
 
 /// Everything that a snapshot says.
 #[derive(Default)]
-struct Content {
-    sources: registers::SourceStates,
-    level: Level,
-    parts: Parts<Rows, Dedup>,
-    readings: Dedup,
-    features: Store,
-    texts: PolicyTexts,
-    claims: Claims,
-    payouts: Payouts,
-    canteen: Canteen,
-    access: Access,
-    underway: Underway,
-    forgotten: Forgotten,
-    identities: registers::identities::Identities,
-    imports: registers::imports::Imports,
-    saved: Shelf,
-    desk: crate::Desk,
-    retention: crate::Retention,
-    city: crate::city::City,
-    seals: Seals,
-}
-
-impl Content {
-    fn whole(from: &mut dyn Read) -> Result<Self> {
-        let mut bytes = Vec::new();
-        from.read_to_end(&mut bytes)?;
-        let (parts, features) = postcard::take_from_bytes(&bytes).map_err(damaged)?;
-        let features = Store::from_bytes(features).map_err(damaged)?;
-        Ok(Self { parts, features, ..Self::default() })
-    }
+pub(crate) struct Content {
+    pub(crate) sources: registers::SourceStates,
+    pub(crate) level: Level,
+    pub(crate) parts: Parts<Rows, Dedup>,
+    pub(crate) readings: Dedup,
+    pub(crate) features: Store,
+    pub(crate) texts: PolicyTexts,
+    pub(crate) claims: Claims,
+    pub(crate) payouts: Payouts,
+    pub(crate) canteen: Canteen,
+    pub(crate) access: Access,
+    pub(crate) underway: Underway,
+    pub(crate) forgotten: Forgotten,
+    pub(crate) identities: registers::identities::Identities,
+    pub(crate) imports: registers::imports::Imports,
+    pub(crate) saved: Shelf,
+    pub(crate) desk: crate::Desk,
+    pub(crate) retention: crate::Retention,
+    pub(crate) city: crate::city::City,
+    pub(crate) seals: Seals,
 }
 
 impl State {

@@ -1,8 +1,9 @@
 //! Reads a snapshot of any version.
 
 use super::section::{Section, damaged};
-use super::{Content, SECTIONS, WHOLE};
-use crate::migrate::old;
+use super::table::{self, Entry};
+use super::{Content, VERSION};
+use crate::migrate::{layouts, old};
 use registers::{Runner, restore_rows};
 use std::io::{Read, Result};
 
@@ -16,15 +17,27 @@ fn with_regions(mut content: Content) -> Content {
     content
 }
 
+/// Finds a section of one layout by its name.
+type Layout = fn(&str) -> Option<&'static Entry>;
+
+fn take(content: &mut Content, section: &Section, layout: Layout) -> Result<()> {
+    let Section { name, version, .. } = section;
+    let Some(entry) = layout(name).filter(|it| (1..=it.encoding as u8).contains(version)) else {
+        let what = format!("section {name:?} of version {version}");
+        return Err(damaged(format!("{what} is of a newer program: update this node")));
+    };
+    (entry.read)(content, section)
+}
+
 /// The registers take longest, so the sections that follow them are read beside them.
-fn read_sections(from: &mut dyn Read, run: Runner) -> Result<Content> {
+fn read_sections(from: &mut dyn Read, layout: Layout, run: Runner) -> Result<Content> {
     let mut content = Content::default();
     let mut take_until_rows = |content: &mut Content, wants_rows: bool| {
         while let Some(section) = Section::next(from).map_err(damaged)? {
             if wants_rows && (section.name.as_str(), section.version) == ("rows", 1) {
                 return Ok(Some(section.bytes));
             }
-            content.take(&section)?;
+            take(content, &section, layout)?;
         }
         Result::Ok(None)
     };
@@ -41,11 +54,12 @@ pub(super) fn read(from: &mut dyn Read, run: Runner) -> Result<Content> {
     let mut version = [0];
     from.read_exact(&mut version).map_err(|_| damaged("it is empty"))?;
     let content = match version {
-        [WHOLE] => Content::whole(from)?,
-        [SECTIONS] => read_sections(from, run)?,
-        [newer] if newer > SECTIONS => {
+        [layouts::WHOLE] => layouts::read_whole(from)?,
+        [layouts::SECTIONS] => read_sections(from, layouts::find, run)?,
+        [VERSION] => read_sections(from, table::find, run)?,
+        [newer] if newer > VERSION => {
             return Err(damaged(format!(
-                "version {newer} is of a newer program, this one reads up to {SECTIONS}: update this node"
+                "version {newer} is of a newer program, this one reads up to {VERSION}: update this node"
             )));
         }
         [older] => return Err(damaged(format!("version {older} was never released"))),

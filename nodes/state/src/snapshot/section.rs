@@ -14,28 +14,28 @@ const BLOCK_BYTES: usize = 1 << 20;
 const LARGE_BYTES: usize = 16 << 20;
 const RESERVED_BYTES: usize = 2 << 30;
 
-pub(super) fn encode<T: Serialize + ?Sized>(part: &T, to: &mut dyn Write) -> Result<()> {
+pub(crate) fn encode<T: Serialize + ?Sized>(part: &T, to: &mut dyn Write) -> Result<()> {
     postcard::to_io(part, to).map(drop).map_err(Error::other)
 }
 
-pub(super) fn damaged(what: impl std::fmt::Display) -> Error {
+pub(crate) fn damaged(what: impl std::fmt::Display) -> Error {
     Error::new(ErrorKind::InvalidData, format!("snapshot of the state: {what}"))
 }
 
-pub(super) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8], name: &str) -> Result<T> {
+pub(crate) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8], name: &str) -> Result<T> {
     postcard::from_bytes(bytes).map_err(|error| damaged(format!("{name}: {error}")))
 }
 
 /// Its number is the version of a section.
 #[derive(Clone, Copy)]
-pub(super) enum Encoding {
-    /// Postcard. A type in it can never gain a field.
+pub(crate) enum Encoding {
+    /// Postcard. It has only the fields that were released; see [`schema::added`].
     Positional = 1,
     /// MessagePack with the names of fields and variants. A type in it can gain a field that has a default.
     Tagged = 2,
 }
 
-pub(super) mod tagged {
+pub(crate) mod tagged {
     use super::{Deserialize, Encoding, Error, Result, Section, Serialize, Write, damaged};
 
     pub(crate) fn encode<T: Serialize>(part: &T, to: &mut dyn Write) -> Result<()> {
@@ -83,7 +83,7 @@ impl Write for Blocks<'_> {
 }
 
 /// Writes a section.
-pub(super) fn put(
+pub(crate) fn put(
     to: &mut dyn Write,
     (name, version): (&str, u8),
     content: impl FnOnce(&mut dyn Write) -> Result<()>,
@@ -100,20 +100,20 @@ pub(super) fn put(
 }
 
 /// Ends the snapshot.
-pub(super) fn end(to: &mut dyn Write) -> Result<()> {
+pub(crate) fn end(to: &mut dyn Write) -> Result<()> {
     to.write_all(&[0])
 }
 
 /// A section as it is read.
-pub(super) struct Section {
-    pub(super) name: String,
-    pub(super) version: u8,
-    pub(super) bytes: Vec<u8>,
+pub(crate) struct Section {
+    pub(crate) name: String,
+    pub(crate) version: u8,
+    pub(crate) bytes: Vec<u8>,
 }
 
 impl Section {
     /// The next one; none at the end.
-    pub(super) fn next(from: &mut dyn Read) -> Result<Option<Self>> {
+    pub(crate) fn next(from: &mut dyn Read) -> Result<Option<Self>> {
         let [length] = exactly(from)?;
         if length == 0 {
             return Ok(None);
@@ -157,8 +157,9 @@ mod tests {
         struct Old {
             count: u8,
         }
-        #[derive(Deserialize)]
+        #[derive(Serialize, Deserialize)]
         struct New {
+            #[serde(default, with = "schema::added")]
             note: Option<String>,
             count: u8,
         }
@@ -168,6 +169,14 @@ mod tests {
         assert_eq!(tagged::decode::<u8>(&section(1, vec![200])).unwrap(), 200);
         let [New { note, count }] = tagged::decode(&section(2, bytes)).unwrap();
         assert_eq!((note, count), (None, 7));
+
+        let new = New { note: Some("kept".to_owned()), count: 7 };
+        let (mut positional, mut named) = (Vec::new(), Vec::new());
+        encode(&new, &mut positional).unwrap();
+        tagged::encode(&new, &mut named).unwrap();
+        assert_eq!(positional, postcard::to_stdvec(&Old { count: 7 }).unwrap());
+        let read = |version, bytes| tagged::decode::<New>(&section(version, bytes)).unwrap().note;
+        assert_eq!((read(1, positional), read(2, named)), (None, new.note));
     }
 
     #[test]

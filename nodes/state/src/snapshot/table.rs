@@ -1,32 +1,30 @@
-//! The sections of a snapshot: the level of each, and how it is written and read.
+//! The sections of a snapshot, and how each is written and read.
 
-use super::section::{self, Encoding, Section, damaged, encode};
-use super::{Content, FrozenState, SECTIONS, WHOLE};
-use crate::Level;
+use super::section::{self, Encoding, Section, damaged};
+use super::{Content, FrozenState, VERSION};
+use crate::{Level, migrate};
 use features::Store;
 use rules::Rules;
 use std::io::{Result, Write};
 use std::sync::Arc;
 
-struct Entry {
-    name: &'static str,
-    since: Level,
-    encoding: Encoding,
-    write: fn(&Self, &FrozenState, &mut dyn Write) -> Result<()>,
-    read: fn(&mut Content, &Section) -> Result<()>,
+pub(crate) struct Entry {
+    pub(crate) name: &'static str,
+    pub(crate) encoding: Encoding,
+    pub(crate) write: fn(&Self, &FrozenState, &mut dyn Write) -> Result<()>,
+    pub(crate) read: fn(&mut Content, &Section) -> Result<()>,
 }
 
 /// A section is a field that has the same path in both states, or a value with the statement that restores it. A
 /// value of `None` writes no section.
-macro_rules! section {
-    ($name:literal $since:ident $encoding:ident $($path:ident).+) => {
-        section!($name $since $encoding |from| Some(&from.$($path).+), |to, it| to.$($path).+ = it)
+macro_rules! entry {
+    ($name:literal $encoding:ident $($path:ident).+) => {
+        entry!($name $encoding |from| Some(&from.$($path).+), |to, it| to.$($path).+ = it)
     };
-    ($name:literal $since:ident $encoding:ident |$from:ident| $value:expr, |$to:ident, $it:pat_param| $restore:expr) => {
+    ($name:literal $encoding:ident |$from:ident| $value:expr, |$to:ident, $it:pat_param| $restore:expr) => {
         Entry {
             name: $name,
-            since: Level::$since,
-            encoding: Encoding::$encoding,
+            encoding: $crate::snapshot::section::Encoding::$encoding,
             write: |entry, $from, to| {
                 $value.map_or(Ok(()), |it| entry.put(to, |to| codec!($encoding encode)(&it, to)))
             },
@@ -39,154 +37,146 @@ macro_rules! section {
     };
 }
 
+pub(crate) use entry;
+
 /// Chooses at compile time, so that no large type is compiled for both encodings.
 macro_rules! codec {
     (Positional encode) => {
-        section::encode
+        $crate::snapshot::section::encode
     };
     (Tagged encode) => {
-        section::tagged::encode
+        $crate::snapshot::section::tagged::encode
     };
     (Positional decode $section:ident) => {
-        section::decode(&$section.bytes, &$section.name)
+        $crate::snapshot::section::decode(&$section.bytes, &$section.name)
     };
     (Tagged decode $section:ident) => {
-        section::tagged::decode($section)
+        $crate::snapshot::section::tagged::decode($section)
     };
 }
 
-/// In the order in which they are written, which is part of the state's hash.
+pub(crate) use codec;
+
+pub(crate) const FEATURES: Entry = Entry {
+    name: "features",
+    encoding: Encoding::Positional,
+    write: |entry, from, to| entry.put(to, |to| from.write_features(to)),
+    read: |to, section| {
+        Store::from_bytes(&section.bytes).map(|it| to.features = it).map_err(damaged)
+    },
+};
+
+/// In the order in which they are written, which is part of the state's hash. A section that fills a field of another
+/// follows that one. What grows with the number of devices, residents or payments is positional.
 #[rustfmt::skip]
 const TABLE: &[Entry] = &[
-    section!("log" DIGESTS Positional
+    // The log.
+    entry!("log" Positional
         |from| Some((from.parts.applied, from.parts.clock_us, from.parts.hash, from.parts.events_total)),
         |to, it| (to.parts.applied, to.parts.clock_us, to.parts.hash, to.parts.events_total) = it),
-    section!("level" DIGESTS Positional |from| Some(from.level), |to, it| to.level = known_level(it)?),
-    // `restore.rs` reads this one, beside those that follow.
-    section!("rows" DIGESTS Positional parts.rows),
-    section!("feeds" DIGESTS Positional parts.feeds),
-    section!("tombstones" DIGESTS Positional parts.tombstones),
-    section!("dead_letters" DIGESTS Positional parts.dead_letters),
-    section!("events" DIGESTS Positional parts.dedup),
-    Entry {
-        name: "features",
-        since: Level::DIGESTS,
-        encoding: Encoding::Positional,
-        write: |entry, from, to| entry.put(to, |to| from.write_features(to)),
-        read: |to, section| Store::from_bytes(&section.bytes).map(|it| to.features = it).map_err(damaged),
-    },
-    section!("rules" DIGESTS Positional |from| Some((from.parts.rules.to_text(), &from.parts.rule_history)),
+    entry!("level" Positional |from| Some(from.level), |to, it| to.level = known_level(it)?),
+    // Registers. `restore.rs` reads the rows beside all that follows.
+    entry!("rows" Positional parts.rows),
+    entry!("feeds" Tagged parts.feeds),
+    entry!("tombstones" Positional parts.tombstones),
+    entry!("dead_letters" Positional parts.dead_letters),
+    entry!("register_past" Positional |from| Some(&from.past), |to, it| to.parts.rows.past = it),
+    entry!("identities" Positional identities),
+    entry!("imports" Positional imports),
+    entry!("forgotten" Tagged forgotten),
+    entry!("sources" Tagged sources),
+    // Features.
+    FEATURES,
+    entry!("event_kinds" Positional |from| Some(&from.kinds), |to, it| *to.features.kinds_mut() = it),
+    entry!("samples" Positional |from| Some(&from.samples), |to, it| *to.features.samples_mut() = it),
+    entry!("sample_marks" Tagged |from| Some(&from.samples.marks),
+        |to, it| to.features.samples_mut().marks = it),
+    entry!("sample_summaries" Positional |from| Some(&from.samples.summaries),
+        |to, it| to.features.samples_mut().summaries = it),
+    entry!("last_packets" Positional |from| Some(&from.samples.last_packets),
+        |to, it| to.features.samples_mut().last_packets = it),
+    // Rules.
+    entry!("rules" Positional |from| Some((from.parts.rules.to_text(), &from.parts.rule_history)),
         |to, (text, past)| (to.parts.rules, to.parts.rule_history) = (Rules::parse(text).map_err(damaged)?, past)),
-    section!("conditions" DIGESTS Positional parts.conditions),
-    section!("previous_readings" PRIVACY Positional parts.conditions.previous),
-    section!("alerts" DIGESTS Positional |from| Some((&from.parts.alerts, from.parts.alerts_total)),
-        |to, it| (to.parts.alerts, to.parts.alerts_total) = it),
-    section!("casework" DIGESTS Positional parts.casework),
-    section!("models" DIGESTS Positional
-        |from| Some((&from.parts.registry, &from.parts.models, &from.parts.model_indexes)),
-        |to, it| (to.parts.registry, to.parts.models, to.parts.model_indexes) = it),
-    section!("views" DIGESTS Positional parts.views),
-    section!("scores" DIGESTS Positional parts.scores),
-    section!("latest_scores" DIGESTS Positional |from| from.parts.scores.all.as_ref(),
-        |to, it| to.parts.scores.all = Some(it)),
-    section!("watched" DIGESTS Positional parts.watched),
-    section!("ledger" DIGESTS Positional parts.ledger),
-    section!("checks" DIGESTS Positional parts.checks),
-    section!("once" DIGESTS Positional parts.once),
-    section!("feed_readings" DIGESTS Positional |from| Some(from.parts.feeds.readings().collect::<Vec<_>>()),
-        |to, it| restore_readings(to, it)?),
-    section!("policies" DIGESTS Positional texts),
-    section!("claims" DIGESTS Positional claims),
-    section!("payouts" DIGESTS Positional payouts),
-    section!("canteen" DIGESTS Positional canteen),
-    section!("access" DIGESTS Positional access),
-    section!("access_extension" DIGESTS Positional |from| from.access.extension(),
-        |to, it| to.access.restore_extension(it)),
-    section!("subsidies_underway" DIGESTS Positional underway),
-    section!("forgotten" DIGESTS Positional forgotten),
-    section!("saved" DIGESTS Positional saved),
-    section!("event_kinds" PRIVACY Positional |from| Some(&from.kinds), |to, it| *to.features.kinds_mut() = it),
-    section!("samples" PRIVACY Positional |from| Some(&from.samples), |to, it| *to.features.samples_mut() = it),
-    section!("lake" DIGESTS Positional seals),
-    section!("settings" PRIVACY Positional underway.settings),
-    section!("erasures" PRIVACY Positional forgotten.erasures),
-    section!("sources" CITY Positional sources),
-    section!("time_zone" DIGESTS Positional |from| from.underway.settings.time_zone.as_ref(),
-        |to, it| to.underway.settings.time_zone = Some(it)),
-    section!("identities" CITY Positional identities),
-    section!("imports" CITY Positional imports),
-    section!("register_past" CITY Positional |from| Some(&from.past), |to, it| to.parts.rows.past = it),
-    section!("benefits_owed" CITY Positional underway.owed),
-    section!("packs" CITY Positional saved.packs),
-    section!("desk" CITY Positional desk),
-    section!("retention" CITY Positional retention),
-    section!("city" CITY Positional |from| Some((&from.city, &from.claims.arrivals)),
-        |to, it| (to.city, to.claims.arrivals) = it),
-    section!("attribution" ATTRIBUTION Tagged
+    entry!("conditions" Positional parts.conditions),
+    entry!("previous_readings" Positional parts.conditions.previous),
+    entry!("attribution" Tagged
         |from| Some(&from.parts.conditions).map(|it| (&it.bodies, &it.previous.dropped_totals, from.kinds.bodies)),
         |to, it| {
             let kept = &mut to.parts.conditions;
             (kept.bodies, kept.previous.dropped_totals, to.features.kinds_mut().bodies) = it;
         }),
-    section!("pauses" ATTRIBUTION Tagged parts.conditions.pauses),
+    entry!("pauses" Tagged parts.conditions.pauses),
+    entry!("device_states" Positional parts.conditions.states),
+    entry!("unread_samples" Tagged parts.conditions.states.faults.unread),
+    entry!("signs" Tagged parts.conditions.signs),
+    // It follows all that the store consists of.
+    entry!("backfill" Positional |from| from.backfill.as_ref().map(|(job, side)| (job, bytes_of(side))),
+        |to, (job, side)| to.features.restore_backfill(job, side).map_err(damaged)?),
+    // Cases.
+    entry!("alerts" Tagged |from| Some((&from.parts.alerts, from.parts.alerts_total)),
+        |to, it| (to.parts.alerts, to.parts.alerts_total) = it),
+    entry!("casework" Tagged parts.casework),
+    entry!("check_in_policy" Tagged |from| Some(&from.parts.casework.linkage.check_in),
+        |to, it| Arc::make_mut(&mut to.parts.casework.linkage).check_in = it),
+    entry!("desk" Tagged desk),
+    // Models and decisions.
+    entry!("models" Tagged
+        |from| Some((&from.parts.registry, &from.parts.models, &from.parts.model_indexes)),
+        |to, it| (to.parts.registry, to.parts.models, to.parts.model_indexes) = it),
+    entry!("model_footprints" Tagged |from| Some(from.parts.registry.footprints()),
+        |to, it| to.parts.registry.restore_footprints(it)),
+    entry!("model_assignments" Tagged parts.model_assignments),
+    entry!("views" Tagged parts.views),
+    entry!("scores" Positional parts.scores),
+    entry!("latest_scores" Positional |from| from.parts.scores.all.as_ref(),
+        |to, it| to.parts.scores.all = Some(it)),
     // A few bytes for each score, which the names of fields would multiply.
-    section!("score_bases" ATTRIBUTION Positional
+    entry!("score_bases" Positional
         |from| from.parts.scores.all.as_ref().map(scores::LatestScores::bases),
         |to, it| to.parts.scores.all.get_or_insert_default().restore_bases(it)),
-    section!("sample_marks" ATTRIBUTION Tagged |from| Some(&from.samples.marks),
-        |to, it| to.features.samples_mut().marks = it),
-    section!("backfill" DIGESTS Positional |from| from.backfill.as_ref().map(|(job, side)| (job, bytes_of(side))),
-        |to, (job, side)| to.features.restore_backfill(job, side).map_err(damaged)?),
-    section!("restore_hold" DIGESTS Tagged |from| from.payouts.restore_hold.as_ref(),
-        |to, it| to.payouts.restore_hold = Some(it)),
-    section!("model_assignments" ATTRIBUTION Tagged parts.model_assignments),
-    section!("tasks" ATTRIBUTION Tagged desk.tasks),
-    section!("channels" ATTRIBUTION Tagged desk.channels),
-    section!("device_states" V1 Positional parts.conditions.states),
-    section!("case_positions" V1 Tagged desk.positions),
-    section!("senders" V1 Tagged sources.senders),
-    section!("source_progress" V1 Tagged sources.progress),
-    section!("covers" V1 Tagged desk.covers),
-    section!("check_ins" V1 Tagged
-        |from| Some((&from.parts.casework.linkage.check_in, &from.parts.casework.check_ins)),
-        |to, it| (Arc::make_mut(&mut to.parts.casework.linkage).check_in, to.parts.casework.check_ins) = it),
-    section!("model_footprints" V1 Tagged |from| Some(from.parts.registry.footprints()),
-        |to, it| to.parts.registry.restore_footprints(it)),
-    section!("restores" V1 Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
+    entry!("watched" Positional parts.watched),
+    entry!("ledger" Positional parts.ledger),
+    entry!("restores" Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
         |to, it| (to.parts.ledger.restores, to.imports.id_floor) = it),
-    section!("successions" V1 Tagged underway.owed.bases.succeeded),
-    section!("sample_summaries" V1 Positional |from| Some(&from.samples.summaries),
-        |to, it| to.features.samples_mut().summaries = it),
-    section!("alarm_counters" V2 Tagged desk.alarms),
-    section!("signs" V2 Tagged parts.conditions.signs),
-    section!("last_packets" V2 Positional |from| Some(&from.samples.last_packets),
-        |to, it| to.features.samples_mut().last_packets = it),
-    section!("case_subjects" V2 Tagged parts.alerts.subjects),
-    section!("founding" V2 Tagged desk.founded_us),
-    section!("unread_samples" V2 Tagged parts.conditions.states.faults.unread),
-    section!("payouts_waiting" V2 Tagged payouts.waiting),
-    section!("readings" V2 Positional readings),
+    // Subsidies.
+    entry!("policies" Tagged texts),
+    entry!("claims" Positional claims),
+    entry!("payouts" Positional payouts),
+    entry!("payouts_waiting" Tagged payouts.waiting),
+    entry!("restore_hold" Tagged |from| from.payouts.restore_hold.as_ref(),
+        |to, it| to.payouts.restore_hold = Some(it)),
+    entry!("canteen" Tagged canteen),
+    entry!("subsidies_underway" Positional underway),
+    entry!("benefits_owed" Positional underway.owed),
+    entry!("successions" Tagged underway.owed.bases.succeeded),
+    // The site.
+    entry!("settings" Tagged underway.settings),
+    entry!("access" Tagged access),
+    entry!("saved" Tagged saved),
+    entry!("lake" Tagged seals),
+    entry!("retention" Tagged retention),
+    entry!("city" Tagged |from| Some((&from.city, &from.claims.arrivals)),
+        |to, it| (to.city, to.claims.arrivals) = it),
+    // Retries and checks.
+    entry!("events" Positional parts.dedup),
+    entry!("readings" Positional readings),
+    entry!("once" Positional parts.once),
+    entry!("checks" Positional parts.checks),
 ];
 
-fn known_level(level: u32) -> Result<Level> {
+pub(crate) fn known_level(level: u32) -> Result<Level> {
     Level::try_from(level).map_err(damaged)
 }
 
-fn restore_readings(to: &mut Content, readings: Vec<(&str, &str)>) -> Result<()> {
-    for (feed, reading) in readings {
-        to.parts.feeds.set_reading(feed, reading).map_err(damaged)?;
-    }
-    Ok(())
-}
-
-fn bytes_of(store: &features::FrozenStore) -> Vec<u8> {
+pub(crate) fn bytes_of(store: &features::FrozenStore) -> Vec<u8> {
     let mut bytes = Vec::new();
     store.write(&mut bytes);
     bytes
 }
 
 impl Entry {
-    fn put(
+    pub(crate) fn put(
         &self,
         to: &mut dyn Write,
         content: impl FnOnce(&mut dyn Write) -> Result<()>,
@@ -195,35 +185,24 @@ impl Entry {
     }
 }
 
-impl Content {
-    pub(super) fn take(&mut self, section: &Section) -> Result<()> {
-        let Section { name, version, .. } = section;
-        let Some(entry) =
-            TABLE.iter().find(|it| it.name == name && (1..=it.encoding as u8).contains(version))
-        else {
-            let what = format!("section {name:?} of version {version}");
-            return Err(damaged(format!("{what} is of a newer program: update this node")));
-        };
-        (entry.read)(self, section)
-    }
+pub(super) fn find(name: &str) -> Option<&'static Entry> {
+    TABLE.iter().find(|it| it.name == name)
 }
 
 impl FrozenState {
     /// Writes the state; the same state gives the same bytes on every node.
     pub fn write(&self, to: &mut dyn Write) -> Result<()> {
-        if self.level < Level::DIGESTS {
-            to.write_all(&[WHOLE])?;
-            encode(&self.parts, to)?;
-            return self.write_features(to);
+        if migrate::old::POSITIONAL_SNAPSHOTS.applies(self.level) {
+            return migrate::layouts::write(self, to);
         }
-        to.write_all(&[SECTIONS])?;
-        for entry in TABLE.iter().filter(|it| it.since <= self.level) {
+        to.write_all(&[VERSION])?;
+        for entry in TABLE {
             (entry.write)(entry, self, to)?;
         }
         section::end(to)
     }
 
-    fn write_features(&self, to: &mut dyn Write) -> Result<()> {
+    pub(crate) fn write_features(&self, to: &mut dyn Write) -> Result<()> {
         let mut outcome = Ok(());
         self.features.each_part(|part| {
             if outcome.is_ok() {

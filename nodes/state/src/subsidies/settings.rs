@@ -42,8 +42,7 @@ pub struct Settings {
     /// Only the loaded years: those that ship differ between programs.
     holidays: Calendar,
     pub holidays_by: BTreeMap<i32, SetBy>,
-    /// Stored in a section of its own, once it is set.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub time_zone: Option<(Zone, SetBy)>,
 }
 

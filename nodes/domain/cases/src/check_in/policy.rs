@@ -132,7 +132,7 @@ pub(crate) mod text_only {
             // A form that switches it off sends null.
             Ok(Option::deserialize(from)?.unwrap_or_default())
         } else {
-            Ok(CheckInPolicy::default())
+            <()>::deserialize(from).map(|()| CheckInPolicy::default())
         }
     }
 }

@@ -51,9 +51,8 @@ pub struct Feed {
     pub status: FeedStatus,
     /// Columns, one bit each, that an earlier version owned and this one does not.
     pub released: u64,
-    /// How other people's tables are read for it, as its file says; empty where that says nothing. It has
-    /// a section of its own in a snapshot.
-    #[serde(skip)]
+    /// How other people's tables are read for it, as its file says; empty where that says nothing.
+    #[serde(default, with = "schema::added")]
     pub reading: Arc<str>,
 }
 
