@@ -137,7 +137,7 @@ fn a_log_of_1_1_begins_a_new_cluster_by_its_first_agreement() {
 
 #[test]
 fn what_is_told_of_a_feed_is_stored_from_its_level_on() {
-    let mut state = State::from_reader(&mut stored().as_slice()).unwrap();
+    let state = State::from_reader(&mut stored().as_slice()).unwrap();
     let before = state.to_bytes().unwrap();
     let has_section = |bytes: &[u8]| bytes.windows(13).any(|each| each == b"feed_readings");
     assert!(!has_section(&before), "a node of the level before would not open it");

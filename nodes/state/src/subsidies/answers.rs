@@ -233,7 +233,7 @@ impl Assessor for Answers<'_> {
 
     fn together(&self) -> Together {
         let mut together = self.entitlements.together();
-        if self.claims.follows_corrections {
+        if !self.claims.old_rules.ignores_corrections {
             together.groups.clone_from(&self.entitlements.groups(true).groups);
         }
         together

@@ -28,7 +28,7 @@ impl Circumstances for Answers<'_> {
 
     fn group_of(&self, policy: &str) -> &[String] {
         self.entitlements
-            .groups(self.claims.follows_corrections)
+            .groups(!self.claims.old_rules.ignores_corrections)
             .group_of(policy)
             .unwrap_or_default()
     }
