@@ -285,7 +285,8 @@ def http_api() -> Page:
     yield ("The HTTP port is 7403 by default. See the [conventions](api-conventions.md) for headers and errors, and "
            "the [inference protocol](inference-protocol.md) for `/v2`. A route without a [right](roles.md) is public. "
            "[openapi.json](openapi.json) describes them all.")
-    routes = re.findall(r'"(GET|POST) (.*?)"(?:, # (.*))?', read(f"{ACCESS}/rights.toml"))
+    # A route may be listed under several rights.
+    routes = dict.fromkeys(re.findall(r'"(GET|POST) (.*?)"(?:, # (.*))?', read(f"{ACCESS}/rights.toml")))
     if bare := [path for _, path, about in routes if not about]:
         sys.exit(f"rights.toml needs a comment after {bare}")
     yield table("Route, Right, Description", ((code(f"{method} {path}"), rights_for(f"{method} {path}"), about)
@@ -321,11 +322,20 @@ def event_kinds() -> Page:
                 ((code(kind), *rest, notes[kind]) for kind, *rest in (line.split("\t") for line in lines)))
 
 
+def current_model_views() -> list[Path]:
+    """The newest version of each view in the zoo, except those that only a site with a check-in takes."""
+    chosen_by_site = first(r"static FOR_CHECK_IN(.*?);", read("models/serving/src/shipped.rs"))
+    paths = sorted(it for it in ROOT.glob("models/zoo/*/view.toml") if f'"{it.parent.name}"' not in chosen_by_site)
+    newest = {toml(it)["name"]: it for it in sorted(paths, key=lambda it: toml(it)["version"])}
+    return sorted(newest.values())
+
+
 def built_in_features() -> Page:
     """Built-in features"""
-    yield "These [feature views](feature-views.md) come with the program, or with the package of a shipped model."
-    paths = sorted([*ROOT.glob("features/views/*.toml"), *ROOT.glob("models/zoo/*/view.toml")])
-    for path in {path.read_bytes(): path for path in paths}.values():  # Versions of a model may share a view.
+    yield ("Every cluster has the [feature views](feature-views.md) of `features/views`. The others come with the "
+           "default version of a [shipped model](shipped-models.md), and supersede a view of the same name. Any other "
+           "version has its view in its package, as `view.toml`.")
+    for path in [*sorted(ROOT.glob("features/views/*.toml")), *current_model_views()]:
         view, file = toml(path), path.relative_to(ROOT)
         yield f"## {view['name']}, version {view['version']}"
         yield f"The entity is `{view['entity']}`. The source is [{file}](../../{file})."
