@@ -42,6 +42,11 @@ impl Payouts {
             .is_ok_and(|it| self.holds.get(&it).is_some_and(|held| batch <= held.until))
     }
 
+    /// Whether somebody has decided to pay a month that a list calls paid.
+    pub fn is_paid_anyway(&self, policy: &str, resident: &str, month: Month) -> bool {
+        self.grant(policy, resident).is_ok_and(|it| self.waiting.paid_anyway.contains(&(it, month)))
+    }
+
     fn tell_hold(
         &self,
         to: &mut Writer<'_>,

@@ -15,7 +15,7 @@ const REVIEWERS_MAX: usize = 64;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Waiting {
     /// Unpaid months that are to be paid although a list says that they were.
-    paid_anyway: OrdSet<(Grant, Month)>,
+    pub(crate) paid_anyway: OrdSet<(Grant, Month)>,
     /// By unsealed batch and person: the payees and accounts of their last review.
     seen: OrdMap<String, OrdMap<String, StoredFile>>,
 }
@@ -53,14 +53,6 @@ impl Waiting {
 
     pub(crate) fn forget_reviews(&mut self, batch: &str) {
         self.seen.remove(batch);
-    }
-}
-
-impl Payouts {
-    pub fn is_paid_anyway(&self, policy: &str, resident: &str, month: Month) -> bool {
-        self.policies.find(policy).is_some_and(|policy| {
-            self.waiting.paid_anyway.contains(&(Grant { resident: resident.into(), policy }, month))
-        })
     }
 }
 

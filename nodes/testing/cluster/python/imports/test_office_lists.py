@@ -155,8 +155,10 @@ def test_figures_say_what_they_rest_on(api):
     assert "Grey dots: homes" in page and 'r="2"' in page
     assert api("Reports/Query", report_id="site-plan").homes == [120.26, 30.18]
     projected = "SELECT max(aged_60) AS it FROM planning.population_projection(census := '{}', until_year := 2070)"
-    without, with_census = (api.secure.sql(projected.format(it))[0]["it"] for it in ("", "55-59:1000"))
-    assert without < 20 and 900 < with_census < 1_020
+    # Everybody on these lists is over 80, so the coming years are unknown until a census has all ages below that.
+    censuses = ("", "55-59:1000", "55-59:1000,60-79:0")
+    without, with_gap, with_census = (api.secure.sql(projected.format(it))[0]["it"] for it in censuses)
+    assert without == with_gap < 20 and 900 < with_census < 1_020
 
 
 def test_a_closed_months_payments_outlast_the_next_register_but_not_an_undo(api):

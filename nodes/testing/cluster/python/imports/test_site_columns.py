@@ -91,8 +91,10 @@ def test_sql_shows_them_by_type_class_and_region(office):
     assert rows(office, query, office.analyst) == [("M", True, None), ("F", False, None), ("F", None, None)]
     query = "SELECT resident_key, enlisted, medals FROM veterans ORDER BY 1"
     assert rows(office, query) == [("r00", date(1953, 3, 1), 0), ("r03", None, None)]
-    assert rows(office, query, office.analyst) == [(None, None, None)]
-    assert rows(office, "SELECT DISTINCT field, number FROM resident_value", office.analyst) == [(None, None)]
+    with pytest.raises(Exception, match="needs veterans.resident_key, above your class"):
+        rows(office, query, office.analyst)
+    assert rows(office, query.removesuffix(" ORDER BY 1"), office.analyst) == [(None, None, None)]
+    assert set(rows(office, "SELECT field, number FROM resident_value", office.analyst)) == {(None, None)}
     gifts = rows(office, "SELECT resident_key, remark FROM gifts ORDER BY 2", office.analyst)
     assert gifts == [("r00", "女儿 13*******78"), ("r00", "米")]
     assert rows(office, "SELECT people FROM access_log WHERE who = 'analyst' AND tables = ['gifts']") == [(["r00"],)]
