@@ -105,6 +105,7 @@ def test_a_limited_loader_takes_no_place_from_another_region(owner):
     loader.load(building=[{"building_id": "b9", "grid_id": f"g{EAST}"}],
                 dwelling=[{"dwelling_id": "w9", "building_id": "b9"}])
     for table, row in [("grid", {"grid_id": f"g{WEST}", "community": EAST}), ("region", {"code12": WEST}),
-                       ("device", {"device_id": "d03", "dwelling_id": "w9"}), ("dwelling", {"dwelling_id": "w9"})]:
+                       ("device", {"device_id": "d03", "dwelling_id": "w9"}),
+                       ("dwelling", {"dwelling_id": "w9", "building_id": f"b{WEST}"})]:
         with pytest.raises(FlightError, match=f"works in {EAST}"):
             loader.load(**{table: [row]})
