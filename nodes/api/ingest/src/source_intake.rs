@@ -25,6 +25,10 @@ pub fn destination(api: &Arc<IngestApi>) -> Arc<dyn Destination> {
 struct SourceIntake(Arc<IngestApi>);
 
 impl Destination for SourceIntake {
+    fn check_may_read(&self) -> Result<(), Error> {
+        Ok(self.0.senders.check_may_read()?)
+    }
+
     fn file_bytes_max(&self) -> u64 {
         imports::UPLOAD_BYTES_MAX as u64
     }

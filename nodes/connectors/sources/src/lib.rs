@@ -59,6 +59,9 @@ pub struct Outcome {
 
 /// Writes to the log. Each future succeeds only once everything is committed.
 pub trait Destination: Send + Sync {
+    /// Fails while sources must leave their files and messages to another cluster.
+    fn check_may_read(&self) -> Result<(), Error>;
+
     /// The most that one call of `import_files` takes.
     fn file_bytes_max(&self) -> u64;
 

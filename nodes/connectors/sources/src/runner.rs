@@ -126,6 +126,18 @@ impl Context {
     }
 }
 
+/// A source that is read only while its destination permits it.
+struct Permitted(Box<dyn Source>);
+
+impl Source for Permitted {
+    fn read<'a>(&'a mut self, context: &'a Context) -> BoxFuture<'a, Result<(), Error>> {
+        Box::pin(async move {
+            context.destination.check_may_read()?;
+            self.0.read(context).await
+        })
+    }
+}
+
 /// Starts a task for each source of a checked configuration. `counters` are in the order of [`Sources::names`].
 pub fn spawn(
     replica: &Arc<Replica>,
@@ -146,7 +158,7 @@ pub fn spawn(
         all.push((Box::new(source.clone()), crate::kafka::RECONNECT_S));
     }
     let tasks = all.into_iter().zip(counters).map(|((source, every_s), counters)| {
-        spawn_one(replica, counters, destination, source, every_s)
+        spawn_one(replica, counters, destination, Box::new(Permitted(source)), every_s)
     });
     tasks.collect()
 }

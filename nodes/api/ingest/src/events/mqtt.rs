@@ -43,6 +43,7 @@ pub fn start(api: &Arc<IngestApi>) -> Vec<JoinHandle<()>> {
     for (broker, figure) in api.brokers.iter().zip(&api.mqtt) {
         let (shared, counters) = (Arc::clone(api), Arc::clone(figure));
         let open = move |broker: &Mqtt| -> Result<Box<dyn Sink>, String> {
+            shared.senders.check_may_read()?;
             Ok(Box::new(Intake {
                 api: Arc::clone(&shared),
                 protocol: "mqtt",

@@ -30,7 +30,7 @@ pub struct Senders {
     running: Mutex<BTreeMap<String, Arc<Running>>>,
     /// What the sources of the configuration deliver.
     configured: OnceLock<Vec<(String, Delivered)>>,
-    /// Whether the cluster was restored and may be a drill, which must not take the live cluster's MQTT sessions.
+    /// Whether the cluster was restored and is a drill, which must not take the live cluster's messages and files.
     is_held: Box<dyn Fn() -> bool + Send + Sync>,
 }
 
@@ -59,6 +59,11 @@ impl Drop for Opened {
 impl Senders {
     pub fn new(is_held: impl Fn() -> bool + Send + Sync + 'static) -> Self {
         Self { running: Mutex::default(), configured: OnceLock::new(), is_held: Box::new(is_held) }
+    }
+
+    pub(crate) fn check_may_read(&self) -> Result<(), String> {
+        let cause = "after a drill's restore it waits for `hearth cluster release-notices`";
+        if (self.is_held)() { Err(cause.to_owned()) } else { Ok(()) }
     }
 
     fn all(&self) -> Vec<Arc<Running>> {
@@ -133,12 +138,7 @@ fn open(
         Transport::Mqtt(broker) => {
             let sink = intake.clone();
             let sink: Arc<mqtt::OpenSink> = Arc::new(move |_| {
-                if (sink.api.senders.is_held)() {
-                    return Err(
-                        "after a drill's restore it waits for `hearth cluster release-notices`"
-                            .to_owned(),
-                    );
-                }
+                sink.api.senders.check_may_read()?;
                 Ok(Box::new(sink.clone()))
             });
             (

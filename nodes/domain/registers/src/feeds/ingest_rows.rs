@@ -346,9 +346,10 @@ impl Writer<'_> {
         let corrections = (!old.ignores_repeats).then_some(&feeding.corrections);
         let mut write = Write { cells, columns, version, released, corrections };
         let key = table.key_of(cells).map_err(|error| error.to_string())?;
+        let may_overwrite = feeding.corrections.staff.is_empty() || feeding.shares_seq || told.gone;
         if old.ignores_repeats
             && !old.ignores_row_dates
-            && !(feeding.corrections.staff.is_empty() || feeding.shares_seq || told.gone)
+            && !may_overwrite
             && !feeding.spec.is_of_staff()
             && let Some(stored) = self.registers.rows.standing(table, &key)
         {

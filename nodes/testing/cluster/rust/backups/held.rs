@@ -48,6 +48,32 @@ async fn backed_up(backup: &Path) -> Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drill_leaves_a_configured_folder_to_the_live_cluster() {
+    let dir = tempfile::tempdir().unwrap();
+    let (backup, inbox) = (dir.path().join("backup"), dir.path().join("inbox"));
+    let mut cluster = backed_up(&backup).await;
+    cluster.nodes = lay_out(&dir.path().join("new"), &Shape { nodes: 1, ..Shape::default() });
+    std::fs::create_dir(&inbox).unwrap();
+    let config = cluster.nodes[0].config.clone();
+    let source =
+        format!("\n[[sources.folder]]\nname = 'inbox'\ndir = '{}'\nevery_s = 1\n", inbox.display());
+    std::fs::write(&config, std::fs::read_to_string(&config).unwrap() + &source).unwrap();
+    let (backup, config) = (backup.to_str().unwrap(), config.to_str().unwrap());
+    said(&["cluster", "restore", backup, "--drill", "--config", config], "127.0.0.1:1").await;
+    cluster.nodes[0].start();
+    cluster.nodes[0].wait_up().await;
+    let address = cluster.addresses();
+    eventually("the source says why it waits", async || {
+        said(&["status"], &address).await.contains("after a drill's restore").then_some(())
+    })
+    .await;
+    assert_eq!(std::fs::read_dir(&inbox).unwrap().count(), 0);
+    said(&["cluster", "release-notices"], &address).await;
+    eventually("the folder is read", async || inbox.join(".hearth-source").exists().then_some(()))
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_cluster_calls_nobody_until_it_is_released() {
     let dir = tempfile::tempdir().unwrap();
     let backup = dir.path().join("backup");
