@@ -342,18 +342,14 @@ proptest! {
         }
     }
 
-    /// However readings come, a place has at most one open case of a kind.
+    /// However readings come, a place or a person has at most one open case of a kind.
     #[test]
     fn one_open_case_a_hazard(commands in prop::collection::vec(any_command(), 1..40)) {
         let mut state = street();
         for (step, command) in commands.iter().enumerate() {
             apply(&mut state, 10 + step as u64, NOW_US + step as i64 * 20 * SECOND_US, command);
-            // A device that hangs nowhere is a place of its own.
-            let place = |alert: &Alert| if alert.dwelling_id.is_empty() {
-                (alert.kind.clone(), alert.resident_key.clone())
-            } else {
-                (alert.kind.clone(), alert.dwelling_id.clone())
-            };
+            // Whoever has moved in since gets a case of their own.
+            let place = |alert: &Alert| (alert.kind.clone(), alert.subject().to_owned());
             let mut open: Vec<_> = state.cases().alerts.iter().filter(|alert| alert.is_open()).map(place).collect();
             let count = open.len();
             open.sort();
