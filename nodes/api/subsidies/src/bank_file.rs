@@ -101,6 +101,11 @@ pub(super) async fn approve_or_seal(
             let file = |it| check(&review, it, approved.as_ref()).and_then(|()| write(&review, it));
             (same.is_some(), wanted.as_ref().map(file).transpose())
         });
+        // The lines that were left out stay out of a batch whose seal is refused.
+        let bytes = bytes.map_err(|it| {
+            let causes = [&[it.message().to_owned()], &left_out[..]].concat();
+            Status::with_metadata(it.code(), causes.join("; "), it.metadata().clone())
+        });
         let (bytes, kept) =
             (bytes?, review.payouts.extension.reviews.get(id).filter(|_| is_as_approved).cloned());
         let reviewed = keep(api, &mut review, kept, &request.actor).await?;

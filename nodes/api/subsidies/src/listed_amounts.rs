@@ -1,7 +1,7 @@
 //! Compares what hearth would pay with the amounts that the offices' lists state.
 
 use claims::{Claim, MonthDue};
-use policies::{Month, Policy, Subject};
+use policies::{Date, Month, Policy, Subject};
 use proto::hearth::PayoutLine;
 use schema::table::Cell;
 use schema::{civil, dictionary};
@@ -56,17 +56,36 @@ fn beneficiaries<'a>(state: &'a State, claim: &'a Claim, policy: &Policy) -> Vec
 fn registered_ids<'a>(
     state: &'a State,
     people: &[&str],
-    policy: &str,
+    policy: &Policy,
     month: Month,
 ) -> Vec<&'a str> {
-    let (rows, month) = (state.rows(), month.to_string());
+    let rows = state.rows();
     let ids = people.iter().flat_map(|it| rows.homes().subsidies_of(it)).filter(|id| {
         let text = |column| rows.text("subsidy", id, column);
-        text("policy_id") == Some(policy)
-            && text("period") == Some(&month)
+        may_mean(state, text("policy_id"), policy)
+            && month_of(state, id) == Some(month)
             && text("state") != Some("review")
     });
     ids.collect()
+}
+
+/// Whether a payment may be of a policy. Lists also give its name, a longer or shorter one, or none.
+fn may_mean(state: &State, stated: Option<&str>, policy: &Policy) -> bool {
+    let Some(stated) = stated.filter(|it| *it != policy.id) else { return true };
+    let name = policy.name.zh.as_str();
+    let is_alike = stated.contains(name) || name.contains(stated) || stated == policy.name.en;
+    is_alike && state.subsidies().entitlements.last_policy(stated).is_none()
+}
+
+/// The month that a payment is for: its period however it is written, or else the month in which it was made.
+fn month_of(state: &State, id: &str) -> Option<Month> {
+    let period = state.rows().text("subsidy", id, "period");
+    let stated =
+        period.and_then(|it| Month::parse(it).or_else(|| Month::parse(&formats::month(it)?)));
+    stated.or_else(|| match subsidy_cell(state, id, "paid_ts")? {
+        Cell::Time(at_us) => Date::of_time(at_us, state.zone()).map(Date::month),
+        _ => None,
+    })
 }
 
 fn subsidy_cell(state: &State, id: &str, column: &str) -> Option<Cell> {
@@ -82,14 +101,14 @@ fn amount(state: &State, id: &str) -> Option<i64> {
 }
 
 /// Their amounts.
-fn registered(state: &State, people: &[&str], policy: &str, month: Month) -> Vec<i64> {
+fn registered(state: &State, people: &[&str], policy: &Policy, month: Month) -> Vec<i64> {
     let ids = registered_ids(state, people, policy, month);
     ids.into_iter().filter_map(|id| amount(state, id)).collect()
 }
 
 /// The rows of the register of payments that say that a month of a claim was paid.
 fn paid_ids<'a>(state: &'a State, claim: &Claim, policy: &Policy, month: Month) -> Vec<&'a str> {
-    let mut ids = registered_ids(state, &beneficiaries(state, claim, policy), &claim.policy, month);
+    let mut ids = registered_ids(state, &beneficiaries(state, claim, policy), policy, month);
     ids.retain(|id| match state.rows().text("subsidy", id, "state") {
         Some(word) => word == "paid",
         None => matches!(subsidy_cell(state, id, "paid_ts"), Some(Cell::Time(_))),
@@ -137,6 +156,6 @@ pub(super) fn differs(
         !agrees(&amounts, due.due_fen)
             && due_in(month).is_none_or(|then| !agrees(&amounts, then.due_fen))
     };
-    !agrees(&registered(state, &people, &claim.policy, due.month), due.due_fen)
+    !agrees(&registered(state, &people, policy, due.month), due.due_fen)
         || newest(state, &people, policy, due.month).is_some_and(contradicts)
 }

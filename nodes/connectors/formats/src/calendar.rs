@@ -31,7 +31,7 @@ pub(crate) fn on_the_wall(text: &str) -> Option<NaiveDateTime> {
 
 /// A month as it is stored: `1936-11`. Also of a day in it, of `193611` and of 13455. What has no century, such as
 /// `Nov-36`, is none; nor is `1936.1`, which a spreadsheet makes of 1936.10.
-pub(crate) fn month(text: &str) -> Option<String> {
+pub fn month(text: &str) -> Option<String> {
     let text = plain(text);
     let text = text.strip_suffix(".0").unwrap_or(&text);
     let parts = dashed(text);
@@ -67,7 +67,8 @@ fn day_of(text: &str) -> Option<NaiveDate> {
     } else {
         NaiveDate::parse_from_str(&dashed(text), "%Y-%m-%d")
     };
-    day.ok().filter(|day| (1_000..=9_999).contains(&day.year()))
+    // 2027年1-3月 is a range of months.
+    day.ok().filter(|day| (1_000..=9_999).contains(&day.year()) && !text.ends_with('月'))
 }
 
 /// Days since the end of 1899, and the part of one that has gone by, to the second.
@@ -104,9 +105,18 @@ mod tests {
         }
         assert_eq!(month("1931年3月").as_deref(), Some("1931-03"));
         assert_eq!(month("1931/3/1").as_deref(), Some("1931-03"));
-        for text in
-            ["Nov-36", "36-11", "1936", "1936.1", "1936-13", "11-1936", "1936-11-31", "", "-"]
-        {
+        for text in [
+            "Nov-36",
+            "36-11",
+            "1936",
+            "1936.1",
+            "1936-13",
+            "11-1936",
+            "1936-11-31",
+            "1936年1-3月",
+            "",
+            "-",
+        ] {
             assert_eq!(month(text), None, "{text}");
         }
     }

@@ -66,6 +66,7 @@ pub mod zone;
 
 pub use block::{Receipt, Refusal, Register, mark_replay};
 pub use builtin::{BUILTIN, builtin};
+pub use calendar::month;
 pub use csv_rows::CsvRows;
 pub use encoding::{Encoding, TextError, open_text, read_text};
 pub use event_id::{content_id, minute};

@@ -215,6 +215,15 @@ impl<'a> Candidate<'a> {
                 return Some(format!("its dates may be about the person in {}", other.heading));
             }
         }
+        let mut columns = self.samples.iter().zip(&self.targets);
+        if self.kind.list_kind() == ListKind::Roster
+            && title.contains("发放")
+            && columns.any(|(it, target)| *target == Target::Unknown && it.heading.contains("金额"))
+        {
+            return Some(
+                "a list of payments needs the columns 补贴项目, 所属月份 and 发放时间".to_owned(),
+            );
+        }
         if self.kind.list_kind() != ListKind::Roster || is_titled(self) {
             return self.lacks_dates().then(|| "most rows have no date".to_owned());
         }

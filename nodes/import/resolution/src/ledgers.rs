@@ -35,7 +35,16 @@ pub(crate) fn complete(
                 Cell::text(month.as_ref().and_then(|it| it.get(..7)).unwrap_or_default()),
             );
         }
-        "subsidy" => complete_application(world, line, record)?,
+        "subsidy" => {
+            complete_application(world, line, record)?;
+            let (policies, stated) = (world.cluster.policies(), record.text("policy_id"));
+            if !policies.is_empty()
+                && !stated.is_empty()
+                && policies.iter().all(|it| it.0 != stated)
+            {
+                warnings.push(format!("no policy has the id or name {stated}"));
+            }
+        }
         _ => {}
     }
     Ok(())

@@ -1,5 +1,7 @@
 """Money waits for a person: months that a list has paid, and accounts that the approver has not seen."""
 
+from datetime import UTC, datetime
+
 import pytest
 from office_lists import upload
 from paying_office import key, month, paying_office, take_over, who
@@ -71,3 +73,26 @@ def test_a_waiting_application_shows_what_its_grant_would_owe(api):
     api.second("Subsidies/StepClaim", action="grant", claim_id="late", reason="checked")
     after = api("Subsidies/GetClaim", claim_id="late")
     assert shown == [(it.month, it.owed_fen) for it in after.months] and len(shown) >= 3 and not after.if_granted
+
+
+def test_a_payment_counts_however_a_list_names_its_policy_and_month(api):
+    keys = [key(api, at) for at in range(10, 17)]
+    take_over(api, range(10, 17))
+    stated = [("高龄津贴", month()), ("区级高龄津贴", month()), (None, month()), ("old_age", month().replace("-", "")),
+              ("old_age", None), ("heating", month()), ("old_age", month(1))]
+    api.load(subsidy=[{"grant_id": it, "resident_key": it, "policy_id": policy, "period": period, "state": "paid",
+                       "amount_fen": 10_000, "paid_ts": datetime.now(UTC)}
+                      for it, (policy, period) in zip(keys, stated, strict=True)])
+    step(api, "draft", "worded", month=month())
+    lines = review(api, "worded")
+    assert ["listed_as_paid" in lines[it] for it in keys] == [True] * 5 + [False] * 2
+
+    approve(api, "worded")
+    api.secure.done("payout", "one", "pay_anyway", keys[0], "--batch", "worded", "--reason", "returned in cash")
+    refused("1 in all; 4 lines wait for the next batch", step, api, "seal", "worded")
+
+
+def test_a_list_of_payments_is_not_taken_for_a_roster(api):
+    data = f"姓名,身份证号,发放金额\n{who(17)},100".encode()
+    [*_, last] = api("Imports/Import", file="高龄津贴发放名单.csv", data=data)
+    assert not last.HasField("receipt") and "a list of payments needs" in str(last)
