@@ -247,7 +247,7 @@ fn table_rows(
         let other = if table.name == "device" { None } else { to_replay(file) };
         Failure::usage(other.unwrap_or_else(|| format!("{}: {said}", file.display())))
     })?;
-    let money = undeclared.check_money(&FeedWords::new(table, reading), &columns.used());
+    let money = undeclared.check_money(reading, &columns.used(), &above);
     money.map_err(|said| Failure::refused(format!("{}: {said}", file.display())))?;
     if let Source::Sheet(sheet) = &mut source {
         sheet.set_used(columns.used());

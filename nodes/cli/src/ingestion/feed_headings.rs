@@ -1,6 +1,6 @@
 //! Applies the import's vocabulary, questions and answers to the columns that a feed's declaration does not name.
 
-use formats::{FeedReading, FeedWords, Meaning, Unit};
+use formats::{Factor, FeedReading, FeedWords, Meaning, Unit};
 use recognition::{Conversion, Glossary, ListKind, Target, Unread};
 use registers::FeedSpec;
 use schema::table::Table;
@@ -47,7 +47,8 @@ fn check_unit(reading: &FeedReading, heading: &str, column: &str) -> Result<(), 
         _ => return Ok(()),
     };
     let is_yearly = column == "income_pc" && heading.contains('年') && !heading.contains('月');
-    if is_yearly || recognition::money_unit(heading).is_some_and(|it| it != read_as) {
+    let differs = |unit| Factor::between(unit, "分").ok() != Factor::between(read_as, "分").ok();
+    if is_yearly || recognition::money_unit(heading).is_some_and(differs) {
         return Err(format!(
             "{heading} has another unit than this feed's {column}: state it under [units] of the feed file"
         ));
@@ -118,8 +119,16 @@ impl Undeclared {
         Self { table, headings: original, recognised, unread, read, kind, today }
     }
 
-    /// Refuses the file if one of the columns at these positions holds money without a unit.
-    pub(super) fn check_money(&self, words: &FeedWords, used: &[usize]) -> Result<(), String> {
+    /// Refuses the file if one of the columns at these positions holds money without a unit, or in another than the
+    /// lines `above` the table state.
+    pub(super) fn check_money(
+        &self,
+        reading: &FeedReading,
+        used: &[usize],
+        above: &[String],
+    ) -> Result<(), String> {
+        let words = FeedWords::new(self.table, reading);
+        let stated = recognition::stated_unit(&schema::dictionary::plain(&above.join("\t")));
         used.iter().try_for_each(|place| {
             let heading = &self.headings[*place];
             let at =
@@ -129,7 +138,15 @@ impl Undeclared {
                     (None, Meaning::Column(at)) => Some(at),
                     (None, _) => None,
                 };
-            at.map_or(Ok(()), |at| words.check_money(heading, at))
+            let Some(at) = at else { return Ok(()) };
+            words.check_money(heading, at)?;
+            let column = self.table.columns.get(at).map_or("", |it| it.name);
+            match &stated {
+                Some(unit) if recognition::money_unit(heading).is_none() => {
+                    check_unit(reading, &format!("{heading}（{unit}）"), column)
+                }
+                _ => Ok(()),
+            }
         })
     }
 

@@ -7,11 +7,33 @@ use formats::Factor;
 use std::borrow::Cow;
 
 const FEN: &str = "0.01 CNY";
+/// Each stands before those that it contains. Some have no [`Factor`], and are refused.
+const MONEY_UNITS: [&str; 14] = [
+    "万美元",
+    "美元",
+    "港元",
+    "欧元",
+    "日元",
+    "亿元",
+    "千万元",
+    "百万元",
+    "十万元",
+    "万元",
+    "千元",
+    "百元",
+    "十元",
+    "元",
+];
+/// Units that count only as a word of their own.
+const SHORT_UNITS: [(&str, &str); 5] =
+    [("分", "分"), ("角", "角"), ("千", "千元"), ("万", "万元"), ("亿", "亿元")];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Conversion {
     Unchanged,
     Unit(Factor),
+    /// Money in a unit that cannot be converted.
+    OtherUnit(&'static str),
     /// An income in units of so many yuan, for so many months.
     Income {
         yuan: u32,
@@ -23,19 +45,24 @@ pub enum Conversion {
 
 /// The unit of money that a heading names.
 pub fn money_unit(heading: &str) -> Option<&'static str> {
-    let is_fen = split_brackets(heading).1.split([':', '/']).any(|it| it == "分");
-    ["万元", "千元", "元"].into_iter().find(|it| heading.contains(it)).or(is_fen.then_some("分"))
+    let short = split_brackets(heading).1.split([':', '/']).find_map(short_unit);
+    MONEY_UNITS.into_iter().find(|it| heading.contains(it)).or(short)
+}
+
+fn short_unit(word: &str) -> Option<&'static str> {
+    SHORT_UNITS.into_iter().find(|it| it.0 == word).map(|it| it.1)
 }
 
 /// The unit of money in a remark like `单位：万元、人` or `金额单位：元/年`.
-pub(crate) fn stated_unit(text: &str) -> Option<String> {
+pub fn stated_unit(text: &str) -> Option<String> {
     let values = text.split("单位:").skip(1).filter_map(|it| it.split('\t').next());
     let mut words = values.flat_map(|it| it.split(['、', ',', '，', ' ', ')', '）', ';', '；']));
     words.find(|it| is_money_unit(it)).map(str::to_owned)
 }
 
 pub(crate) fn is_money_unit(text: &str) -> bool {
-    ["元", "千元", "万元"].contains(&text.split('/').next().unwrap_or_default())
+    let word = text.split('/').next().unwrap_or_default();
+    MONEY_UNITS.contains(&word) || short_unit(word).is_some()
 }
 
 fn is_income(target: &Target) -> bool {
@@ -77,14 +104,21 @@ impl Conversion {
         if is_income(target) && stated.split('/').skip(1).any(is_other_period) {
             return None;
         }
+        let unit = money_unit(heading).filter(|_| wanted == FEN || is_income(target));
+        if let Some(unit) = unit.filter(|it| Factor::between(it, FEN).is_err()) {
+            return Some(Self::OtherUnit(unit));
+        }
         if is_income(target) && heading.contains(['年', '万', '千']) {
-            let yuan =
-                [('万', 10_000), ('千', 1_000)].into_iter().find(|it| heading.contains(it.0));
+            let unit = unit.or_else(|| heading.matches(['万', '千']).find_map(short_unit));
+            let unit = unit.unwrap_or("元");
+            let yuan = Factor::between(unit, "元").ok().and_then(|it| it.apply("1")?.parse().ok());
+            let Some(yuan) = yuan else { return Some(Self::OtherUnit(unit)) };
             let months = if heading.contains('年') { 12 } else { 1 };
             let is_clear = months == 1 || !heading.contains(['月', '半']);
-            return is_clear.then_some(Self::Income { yuan: yuan.map_or(1, |it| it.1), months });
+            return is_clear.then_some(Self::Income { yuan, months });
         }
-        let factor = stated.split([':', '/']).find_map(|it| Factor::between(it, wanted).ok());
+        let mut units = stated.split([':', '/']).chain(unit.filter(|_| wanted == FEN));
+        let factor = units.find_map(|it| Factor::between(it, wanted).ok());
         // Offices write money in yuan.
         let is_yuan = wanted == FEN && !key(heading).ends_with("fen");
         let factor = factor.or_else(|| Factor::between("元", FEN).ok().filter(|_| is_yuan));
@@ -115,7 +149,10 @@ impl Conversion {
             Self::Flag(code) => {
                 schema::dictionary::truth(cell).map_or(cell, |it| if it { code } else { "" }).into()
             }
-            Self::Unit(_) | Self::Unchanged => cell.into(),
+            Self::OtherUnit(unit) if !formats::is_nothing(cell) => {
+                format!("{cell} (in {unit}, which cannot be converted)").into()
+            }
+            Self::Unit(_) | Self::OtherUnit(_) | Self::Unchanged => cell.into(),
         }
     }
 }

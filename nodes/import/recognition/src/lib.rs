@@ -20,7 +20,7 @@ mod words;
 mod workbooks;
 
 pub use answers::{Options, Question};
-pub use conversion::{Conversion, money_unit};
+pub use conversion::{Conversion, money_unit, stated_unit};
 pub use glossary::{Glossary, parse_answers};
 pub use kinds::register_column;
 pub use payments::{PaymentColumn, PaymentList, means_closed_account};

@@ -160,6 +160,12 @@ fn headings_state_units_and_flags() {
     for (heading, target, cell, value) in [
         ("金额", "subsidy.amount_fen", "19.99", "1999"),
         ("金额（万元）", "subsidy.amount_fen", "2", "2000000"),
+        ("金额（万）", "subsidy.amount_fen", "2", "2000000"),
+        ("金额万元", "subsidy.amount_fen", "2", "2000000"),
+        ("金额（十万元）", "subsidy.amount_fen", "2", "20000000"),
+        ("金额（百元）", "subsidy.amount_fen", "2", "20000"),
+        ("金额（美元）", "subsidy.amount_fen", "2", "2 (in 美元, which cannot be converted)"),
+        ("年人均收入（百元）", "household.income_pc", "84", "700.00"),
         ("amount_fen", "subsidy.amount_fen", "2", "2"),
         ("服务时长(小时)", "service_record.minutes", "1.5", "90"),
         ("人均收入（元/年）", "household.income_pc", "8400", "700.00"),
@@ -176,6 +182,8 @@ fn headings_state_units_and_flags() {
 fn a_unit_above_the_table_holds_for_money_without_its_own() {
     for (remark, heading, cell, value) in [
         ("单位：万元", "活动经费", "1.5", "1500000"),
+        ("单位：分", "活动经费", "5000", "5000"),
+        ("单位：亿元", "活动经费", "0.01", "100000000"),
         ("填报单位：元通街道", "活动经费", "1.5", "150"),
         ("（单位：万元、人）", "活动经费（元）", "1.5", "150"),
         ("单位：万元", "本月活动次数", "3", "3"),
