@@ -97,7 +97,13 @@ pub fn is_pseudonym_column(column: &str) -> bool {
 
 /// Refuses a citizen number in such a column, because keys are stored in clear.
 pub fn check_pseudonym(column: &str, key: &str) -> Result<(), String> {
-    if key.len() >= 15 && is_pseudonym_column(column) && CitizenNumber::parse(key).is_ok() {
+    let is_number = |text: &str| CitizenNumber::parse(text).is_ok();
+    // Within a key, only a number with a check digit counts: others may be chance.
+    let mut runs = key.split(|it: char| !it.is_ascii_digit() && !matches!(it, 'X' | 'x'));
+    if key.len() >= 15
+        && is_pseudonym_column(column)
+        && (is_number(key) || runs.any(|run| run.len() == 18 && is_number(run)))
+    {
         return Err(format!(
             "{column} is a citizen number, which is no key: `hearth import` makes pseudonymous keys"
         ));

@@ -9,5 +9,6 @@ mod demo_subsidy;
 mod demo_tasks;
 mod demo_wrist;
 mod folder;
+mod good_rows;
 mod office;
 pub(crate) mod simulate;

@@ -1,6 +1,7 @@
 //! `hearth simulate` and `hearth load`.
 
 use super::folder::{Folder, PAST, is_as_written};
+use super::good_rows::{is_about_a_row, load_good_rows};
 use crate::analytics::sql::{connect_at, failure};
 use crate::args::Remote;
 use crate::ingestion::event_file::to_replay;
@@ -145,8 +146,8 @@ pub(crate) async fn load(dir: &Path, remote: &Remote) -> anyhow::Result<()> {
         "{} rows; {} events accepted, {} duplicates, {} rejected; {shown}",
         loaded.rows, loaded.sent.accepted, loaded.sent.duplicates, loaded.refused.count
     );
-    let all = loaded.sent.accepted + loaded.sent.duplicates + loaded.refused.count;
-    Ok(loaded.refused.judge(dir, all, "events were")?)
+    let all = loaded.rows + loaded.sent.accepted + loaded.sent.duplicates + loaded.refused.count;
+    Ok(loaded.refused.judge(dir, all, "rows and events were")?)
 }
 
 /// The registers, then the days of events; returns when every node's warehouse shows them, or is far behind.
@@ -173,14 +174,15 @@ pub(crate) async fn load_district(dir: &Path, remote: &Remote) -> anyhow::Result
     let mut loaded = Loaded::default();
     let read = |(table, file): (&'static Table, PathBuf)| {
         tokio::task::spawn_blocking(move || {
-            (table, size(&file), warehouse::read_parquet_by_key(&file, table))
+            let batches = warehouse::read_parquet_by_key(&file, table);
+            (table, file, batches)
         })
     };
     // The next file is read while one is sent.
     let mut files = stream::iter(tables.clone()).map(read).buffered(2);
-    while let Some((table, bytes, batches)) = files.try_next().await? {
+    while let Some((table, file, batches)) = files.try_next().await? {
         let batches = batches.map_err(|error| failure(&error))?;
-        load_table(table, (&batches, bytes), remote, (&mut loaded, &mut course)).await?;
+        load_table(table, (&batches, &file), remote, (&mut loaded, &mut course)).await?;
     }
     let client = remote.client()?;
     for (table, file) in &tables {
@@ -206,15 +208,22 @@ fn instead_of_load(file: &Path) -> String {
 
 async fn load_table(
     table: &'static Table,
-    (batches, file_bytes): (&[RecordBatch], u64),
+    (batches, file): (&[RecordBatch], &Path),
     remote: &Remote,
     (loaded, course): (&mut Loaded, &mut Course),
 ) -> anyhow::Result<()> {
     let rows = |batches: &[RecordBatch]| batches.iter().map(|it| it.num_rows() as u64).sum::<u64>();
-    let all = rows(batches).max(1);
+    let (all, file_bytes, before) = (rows(batches).max(1), size(file), loaded.rows);
     let mut client = connect_at(remote, "local").await?;
     for part in batches.chunks(BATCHES_PER_INGEST) {
-        client.ingest_part(table.name, part.to_vec()).await.map_err(|error| failure(&error))?;
+        match client.ingest_part(table.name, part.to_vec()).await {
+            Err(error) if is_about_a_row(&error) => {
+                let stored = load_good_rows(&mut client, table, file, &mut loaded.refused);
+                loaded.rows = before + Box::pin(stored).await?;
+                return Ok(());
+            }
+            sent => sent.map_err(|error| failure(&error))?,
+        };
         let count = rows(part);
         loaded.rows += count;
         course.add(file_bytes * count / all, loaded);

@@ -3,10 +3,12 @@
 import json
 import time
 
+import pyarrow as pa
 import pytest
 from adbc_driver_flightsql import dbapi as flightsql
 from api_client import EAST, WEST, Api, load_district
 from office_lists import name, number, upload
+from pyarrow import parquet
 from secure_cluster import secure_cluster
 
 REFUSED = 3
@@ -40,6 +42,22 @@ def test_money_needs_a_unit(api, heading):
     assert (ended.returncode, api.secure.sql(stored)) == (REFUSED, []) and "[units]" in ended.stderr
     assert feed_load(api, "subsidy", rows, '[units]\namount_fen = "元"').returncode == 0
     assert api.secure.sql(stored) == [{"amount_fen": 10_000}]
+
+
+def test_a_unit_above_the_table_must_be_the_feeds(api):
+    ended = feed_load(api, "subsidy", "单位：万元,\n补贴记录编号,金额\nabove,1\n", '[units]\namount_fen = "元"')
+    assert ended.returncode == REFUSED and "another unit" in ended.stderr, ended.stderr
+    assert api.secure.sql("FROM subsidy WHERE grant_id = 'above'") == []
+
+
+def test_load_names_the_bad_rows_of_a_table_and_takes_the_others(api, tmp_path):
+    (tmp_path / "tables").mkdir()
+    keys = ["q1", "q2", f"R{number(1)}", "q3", None]
+    parquet.write_table(pa.table({"resident_key": keys}), tmp_path / "tables/resident.parquet")
+    ended = api.secure.run("load", tmp_path)
+    assert ended.returncode == REFUSED and "resident.parquet line 5: " in ended.stderr, ended.stderr
+    assert "resident.parquet line 3: resident_key is a citizen number" in ended.stderr
+    assert len(api.secure.sql("FROM resident WHERE resident_key LIKE 'q%'")) == 3
 
 
 def test_a_damaged_line_of_a_chinese_file_is_named_and_the_others_are_taken(api):

@@ -91,7 +91,7 @@ def test_sql_shows_them_by_type_class_and_region(office):
     assert rows(office, query, office.analyst) == [("M", True, None), ("F", False, None), ("F", None, None)]
     query = "SELECT resident_key, enlisted, medals FROM veterans ORDER BY 1"
     assert rows(office, query) == [("r00", date(1953, 3, 1), 0), ("r03", None, None)]
-    with pytest.raises(Exception, match="needs veterans.resident_key, above your class"):
+    with pytest.raises(Exception, match=r"needs veterans\.resident_key, above your class"):
         rows(office, query, office.analyst)
     assert rows(office, query.removesuffix(" ORDER BY 1"), office.analyst) == [(None, None, None)]
     assert set(rows(office, "SELECT field, number FROM resident_value", office.analyst)) == {(None, None)}
