@@ -26,6 +26,8 @@ pub(super) const OPTIONS: &str = "FORMAT parquet, COMPRESSION zstd, ROW_GROUP_SI
 pub struct ParquetWriter {
     path: PathBuf,
     connection: Connection,
+    /// What the schema says about hidden and incomplete values, as entries of a DuckDB struct.
+    warnings: Vec<String>,
 }
 
 impl ParquetWriter {
@@ -42,7 +44,11 @@ impl ParquetWriter {
             .collect::<Result<Vec<_>, Error>>()?;
         let sql = format!("CREATE TABLE rows ({})", columns.join(", "));
         connection.execute_batch(&sql).map_err(|error| unwritten(path, &error))?;
-        Ok(Self { path: path.to_path_buf(), connection })
+        let entry =
+            |key: &str| Some(format!("{}: {}", literal(key), literal(schema.metadata().get(key)?)));
+        let warnings =
+            [crate::HIDDEN_COLUMNS_KEY, crate::WARNING_KEY].into_iter().filter_map(entry);
+        Ok(Self { path: path.to_path_buf(), connection, warnings: warnings.collect() })
     }
 
     /// Appends a batch whose columns are the schema's. One with lists should have at most 2,048 rows.
@@ -55,7 +61,11 @@ impl ParquetWriter {
 
     pub fn finish(self) -> Result<(), Error> {
         let part = self.path.with_extension("part");
-        let sql = format!("COPY rows TO {} ({OPTIONS})", text(&part));
+        let metadata = match self.warnings.join(", ") {
+            entries if entries.is_empty() => entries,
+            entries => format!(", KV_METADATA {{{entries}}}"),
+        };
+        let sql = format!("COPY rows TO {} ({OPTIONS}{metadata})", text(&part));
         self.connection.execute_batch(&sql).map_err(|error| unwritten(&self.path, &error))?;
         std::fs::rename(&part, &self.path).map_err(|error| {
             Error::Internal(format!("{} cannot be written: {error}", self.path.display()))

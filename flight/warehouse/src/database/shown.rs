@@ -8,7 +8,7 @@ use arrow::{
     compute::{CastOptions, cast_with_options},
     datatypes::{
         DataType, Decimal128Type, DurationMicrosecondType, Field, Int64Type,
-        IntervalMonthDayNanoType, Schema, SchemaRef, TimeUnit,
+        IntervalMonthDayNanoType, Schema, SchemaRef, TimeUnit, UInt64Type,
     },
 };
 use duckdb::{Statement, core::LogicalTypeId};
@@ -26,13 +26,11 @@ const OF_MONTHS: [&str; 6] =
 pub(super) fn shown_schema(statement: &Statement<'_>, sql: &str) -> Schema {
     let schema = statement.schema();
     let field = |(at, field): (usize, &Arc<Field>)| {
-        let is_whole = || {
-            let kind = statement.column_logical_type(at).id();
-            matches!(kind, LogicalTypeId::Hugeint | LogicalTypeId::UHugeint)
-        };
+        let is = |kind| statement.column_logical_type(at).id() == kind;
         let kind = match field.data_type() {
             DataType::Dictionary(_, value) => value.as_ref().clone(),
-            DataType::Decimal128(_, 0) if is_whole() => DataType::Int64,
+            DataType::Decimal128(_, 0) if is(LogicalTypeId::Hugeint) => DataType::Int64,
+            DataType::Decimal128(_, 0) if is(LogicalTypeId::UHugeint) => DataType::UInt64,
             DataType::Interval(_) if !speaks_of_months(sql) => {
                 DataType::Duration(TimeUnit::Microsecond)
             }
@@ -91,6 +89,12 @@ pub(super) fn shown_column(column: &ArrayRef, wanted: &DataType) -> Result<Array
             let numbers = column.as_primitive::<Decimal128Type>();
             Ok(Arc::new(numbers.try_unary::<_, Int64Type, Error>(whole)?))
         }
+        // DuckDB hands over the 128 bits as they are, so the largest numbers look negative.
+        (DataType::Decimal128(_, 0), DataType::UInt64) => {
+            let whole = |it: i128| u64::try_from(it).map_err(|_| too_large(it.cast_unsigned()));
+            let numbers = column.as_primitive::<Decimal128Type>();
+            Ok(Arc::new(numbers.try_unary::<_, UInt64Type, Error>(whole)?))
+        }
         (DataType::Interval(_), DataType::Duration(_)) => {
             let times = column.as_primitive_opt::<IntervalMonthDayNanoType>();
             let times = times.ok_or_else(of_months)?;
@@ -110,7 +114,7 @@ pub(super) fn shown_column(column: &ArrayRef, wanted: &DataType) -> Result<Array
     }
 }
 
-fn too_large(value: i128) -> Error {
+fn too_large(value: impl std::fmt::Display) -> Error {
     Error::Query(format!(
         "{value} is beyond whole numbers of 64 bits; cast it to DOUBLE, or to DECIMAL(38, 0)"
     ))
@@ -142,6 +146,8 @@ mod tests {
         let large: ArrayRef = Arc::new(large.with_precision_and_scale(38, 0).unwrap());
         let said = shown_column(&large, &DataType::Int64).unwrap_err().to_string();
         assert!(said.contains("9223372036854775808") && said.contains("DOUBLE"), "{said}");
+        let said = shown_column(&sums, &DataType::UInt64).unwrap_err().to_string();
+        assert!(said.contains(&(u128::MAX - 6).to_string()), "{said}");
 
         let duration = DataType::Duration(TimeUnit::Microsecond);
         let time = |months, days, nanos| {

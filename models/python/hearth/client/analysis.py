@@ -33,7 +33,7 @@ def _bound(session: Session, value: Any) -> Any:
     """A parameter as a column of one row. A collection is a list, whose items are read like a frame's column."""
     if isinstance(value, (pa.Scalar, np.ndarray)) and not getattr(value, "ndim", 0):
         value = value[()] if isinstance(value, np.ndarray) else value.as_py()
-    is_list = isinstance(value, Iterable) and not isinstance(value, (str, bytes, bytearray, Mapping))
+    is_list = isinstance(value, Iterable) and not isinstance(value, (str, bytes, bytearray, Mapping, pa.MonthDayNano))
     items = columns.array(value if is_list else [value], "a parameter", keeps_decimals=True)
     items = _with_instants(session, items, "a parameter")
     return pa.ListArray.from_arrays([0, len(items)], items) if is_list else items

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from datetime import date, datetime, timedelta, timezone, tzinfo
+from datetime import date, datetime, time, timedelta, timezone, tzinfo
 from decimal import Decimal
 from hashlib import sha256
 from typing import Any, Literal, Optional, Union
@@ -94,6 +94,10 @@ def _objects(values: list[Any], name: str) -> Any:
         return [str(each) if type(each).__name__ == "Period" else each for each in values]
     if int in kinds and any(isinstance(each, int) and abs(each) >= 2**63 for each in values):
         return [Decimal(each) if isinstance(each, int) else each for each in values]
+    if time in kinds and any(isinstance(each, time) and each.tzinfo for each in values):
+        raise HearthError(f"column {name} has a time of day with a zone: give a datetime, or leave the zone out")
+    if date in kinds and any(isinstance(each, datetime) and str(each) != "NaT" for each in values):
+        return _objects([datetime.combine(each, time()) if type(each) is date else each for each in values], name)
     if any(issubclass(kind, (datetime, timedelta)) for kind in kinds):
         known = [each for each in values if isinstance(each, (datetime, timedelta)) and str(each) != "NaT"]
         if len({getattr(each, "tzinfo", None) is None for each in known}) > 1:
@@ -123,11 +127,25 @@ def write(columns: Any, kind: FrameKind, like: Any = None) -> Frame:
         return load("polars", "polars", "frames='polars'").from_arrow(table)
     if kind == "arrow":
         return table
-    load("pandas", "pandas", "frames='pandas'")
+    pandas = load("pandas", "pandas", "frames='pandas'")
     frame = table.to_pandas()
+    for at, column in enumerate(table.columns):
+        if _would_round(column):
+            unsigned = pa.types.is_unsigned_integer(column.type)
+            dtype = object if pa.types.is_nested(column.type) else "UInt64" if unsigned else "Int64"
+            frame.isetitem(at, pandas.Series(column.to_pylist(), dtype=dtype).array)
     if has_index:
         frame.index = like.index
     return frame
+
+
+def _would_round(column: Any) -> bool:
+    """Whether pandas would lose digits, since it holds integers with gaps as floats."""
+    if pa.types.is_list(column.type) or pa.types.is_large_list(column.type):
+        return _would_round(pc.list_flatten(column))
+    if not (pa.types.is_integer(column.type) and column.null_count):
+        return False
+    return any(abs(each or 0) > EXACT_INTEGERS for each in pc.min_max(column).as_py().values())
 
 
 def take(columns: Mapping[str, Any], name: str) -> Any:

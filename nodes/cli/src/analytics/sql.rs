@@ -143,7 +143,8 @@ async fn export(
         });
         named(&batch, columns.collect::<Result<Vec<_>, _>>()?, Format::RawCsv)
     };
-    let schema = storable(&RecordBatch::new_empty(schema))?.schema();
+    let fields = storable(&RecordBatch::new_empty(Arc::clone(&schema)))?.schema().fields().clone();
+    let schema = Arc::new(Schema::new_with_metadata(fields, schema.metadata().clone()));
     let mut output = TableOutput::create(out, &schema, format)?;
     let (mut progress, mut rows) = (Progress::start(), 0);
     while let Some(batch) = batches.try_next().await.map_err(|error| failure(&error))? {
@@ -200,11 +201,15 @@ pub(crate) async fn run(query: &str, remote: &Remote) -> anyhow::Result<()> {
     print_answer(answered, remote.format)
 }
 
+/// What is hidden or incomplete in a result.
+pub(crate) fn warnings(schema: &Schema) -> Vec<String> {
+    let hidden = schema.metadata().get(warehouse::HIDDEN_COLUMNS_KEY);
+    let hidden = hidden.map(|it| format!("hidden from you and read as NULL: {it}"));
+    hidden.into_iter().chain(schema.metadata().get(warehouse::WARNING_KEY).cloned()).collect()
+}
+
 fn print_warnings(schema: &Schema) {
-    if let Some(hidden) = schema.metadata().get(warehouse::HIDDEN_COLUMNS_KEY) {
-        eprintln!("warning: hidden from you and read as NULL: {hidden}");
-    }
-    if let Some(warning) = schema.metadata().get(warehouse::WARNING_KEY) {
+    for warning in warnings(schema) {
         eprintln!("warning: {warning}");
     }
     if let Some(dialect) = schema.metadata().get(warehouse::city::DIALECT_KEY) {

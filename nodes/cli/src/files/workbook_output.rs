@@ -1,6 +1,6 @@
 //! Writes a table as one sheet of an Excel workbook. Rows go to a temporary file, so memory does not grow with them.
 
-use crate::analytics::sql::flat;
+use crate::analytics::sql::{flat, warnings};
 use crate::terminal::output::{Failure, Format};
 use arrow::array::{Array, ArrayRef, AsArray, RecordBatch};
 use arrow::compute::cast;
@@ -34,6 +34,10 @@ impl WorkbookOutput {
         for (column, field) in (0..).zip(schema.fields()) {
             sheet.set_column_width(column, if field.data_type().is_numeric() { 12 } else { 20 })?;
             sheet.write_string_with_format(0, column, field.name(), &Style::new().set_bold())?;
+        }
+        let warnings = warnings(schema);
+        if !warnings.is_empty() {
+            book.add_worksheet().set_name("warnings")?.write_column(0, 0, warnings)?;
         }
         Ok(Self { book, path: path.to_owned(), rows: 0 })
     }

@@ -161,6 +161,29 @@ def test_rows_are_written_to_a_file_of_each_kind(owner, tmp_path):
     assert sorted(path.name for path in tmp_path.iterdir()) == ["a.csv", "a.parquet", "a.xlsx"]
 
 
+def test_a_file_says_what_was_hidden_from_its_author(owner, west, tmp_path):
+    for ending in ("parquet", "xlsx"):
+        owner.secure.done("sql", "SELECT sex, disab_level FROM resident", "--out", tmp_path / f"a.{ending}",
+                          login=west.login)
+    assert parquet.read_metadata(tmp_path / "a.parquet").metadata == {b"hearth.hidden_columns": b"resident.disab_level"}
+    assert "resident.disab_level" in openpyxl.load_workbook(tmp_path / "a.xlsx")["warnings"]["A1"].value
+
+
+def test_pandas_keeps_long_integers_beside_gaps(owner):
+    frame = pd.DataFrame({"id": pd.array([2**53 + 1, None], "Int64")})
+    with hearth.connect(owner.secure.cluster.grpc, token=owner.token, ca=owner.secure.authority) as h:
+        found = h.sql("SELECT id, [id, NULL] AS ids, id::UBIGINT AS unsigned FROM f ORDER BY id", f=frame)
+        assert [found[it][0] for it in found] == [2**53 + 1, [2**53 + 1, None], 2**53 + 1]
+        with pytest.raises(hearth.HearthError, match="beyond whole numbers"):
+            h.sql(f"SELECT {2**128 - 1}::UHUGEINT")
+
+
+def test_a_date_among_times_cuts_off_no_time(owner):
+    [row] = ask(owner, "SELECT t[2] - t[1] = INTERVAL 5 HOUR AS kept FROM (SELECT ? AS t)",
+                [date(2026, 1, 1), datetime(2026, 1, 1, 5)])
+    assert row["kept"]
+
+
 def test_a_script_joins_local_files(owner, west, tmp_path):
     (tmp_path / "paid.csv").write_text(f"resident_key,yuan,code\nr00,1.5,007\n{KEYS[-2]},2,008\n", "utf-8")
     parquet.write_table(pa.table({"code": ["008"], "times": [3]}), tmp_path / "times.parquet")
