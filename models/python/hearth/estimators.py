@@ -56,13 +56,26 @@ def _last_step(graph: Graph, model: Any, features: list[Feature], data: Any,
     return _last_step(graph, model.steps[-1][1], features, data, until)
 
 
+def _threshold(model: Any) -> tuple[Any, Any]:
+    """The threshold of scikit-learn's classifier, and the class that it is about if it names one."""
+    if kind(model) == "TunedThresholdClassifierCV":
+        return model.best_threshold_, model._curve_scorer._get_pos_label()
+    return model.threshold, model.pos_label
+
+
+def named_positive(model: Any) -> Any:
+    """The class that a model itself calls positive, or None."""
+    model = unwrapped(model, THRESHOLDS)
+    if hasattr(model, "steps"):
+        return named_positive(model.steps[-1][1])
+    positive = _threshold(model)[1] if kind(model) in THRESHOLDS else None
+    return positive if positive in (classes_of(model) or []) else None
+
+
 def _chosen_class(graph: Graph, model: Any, probabilities: str, features: list[Feature], data: Any) -> str:
     """INT64 [rows]: the position of the class that a threshold of scikit-learn chooses."""
     is_margin = model.response_method == "decision_function"
-    if kind(model) == "TunedThresholdClassifierCV":
-        threshold, positive = model.best_threshold_, model._curve_scorer._get_pos_label()
-    else:
-        threshold, positive = model.threshold, model.pos_label
+    threshold, positive = _threshold(model)
     threshold = (0.0 if is_margin else 0.5) if isinstance(threshold, str) else float(threshold)
     is_second = positive is None or positive == model.classes_[1]
     if is_margin:

@@ -21,6 +21,7 @@ from .card import constant_note
 from .cluster import Cluster, Refused
 from .compare import Runner, compare, inputs_of, with_tokenizer
 from .errors import HearthError
+from .estimators import named_positive
 from .export import Exported, export, no_direction
 from .fitted import as_fitted
 from .form import FEATURES
@@ -98,7 +99,7 @@ def push(
     y          what it learnt: for the card, and to tell probabilities from other numbers
     version    where left out, the next whole number
     view       the feature view that the model reads, as NAME or NAME@VERSION, so that it can be asked by entity
-    positive   the class whose probability is the score; else the second of two
+    positive   the class whose probability is the score; else the model's `pos_label`, or the second of two
     manifest   more of manifest.toml, as a dict or in its own words: reasons, demands, gates
     answers    for an .onnx file: what its own library answers for X
     tolerance  how far the file may lie from the library, in parts of the largest answer where that is above 1; one
@@ -144,6 +145,7 @@ def push(
     exported = exported if tokenizer is None else with_tokenizer(exported, tokenizer)
     constant = [] if is_reference else constant_note(rows.names, rows.columns)
     exported = replace(exported, about="\n\n".join(filter(None, [exported.about, card, *constant])))
+    positive = named_positive(model) if positive is None else positive
     score = Score.among(exported.classes, positive)
     if exported.is_unsupervised and answers is None and positive is None and not _has_key(manifest, "output"):
         raise no_direction(exported.title)

@@ -216,7 +216,8 @@ def test_a_planner_tries_candidate_sites_on_the_map(office, browser):
     assert abs(lon - middle["lon"]) < 0.1 and abs(lat - middle["lat"]) < 0.1
     assert [(plan[name]["方案"], plan[name]["服务人数"]) for name in ("东门食堂", "公园", "学校")] == [
         ("已有", "30"), ("新建", "80"), ("未入选", "0")]
-    browser.see("是估计值", "服务人数合计\n≈110", "可达老人下限")
+    served = sum(int(row["服务人数"]) for row in plan.values())
+    browser.see("是估计值", f"服务人数合计\n≈{served}", "可达老人下限")
     browser.check("reports-sites")
     browser.click("报表目录")
     browser.click("站点规划")

@@ -234,6 +234,16 @@ def test_a_label_is_the_models_own(h, model, request):
         assert client.infer(name, [tensor("features", X, "FP32")]).as_numpy("label").astype(str).tolist() == list(own)
 
 
+def test_the_score_is_of_the_class_that_the_model_calls_positive(h):
+    X = np.random.default_rng(0).normal(size=(200, 2)).astype(np.float32)
+    y = np.where(X[:, 0] > 1, "fall", "none")
+    model = FixedThresholdClassifier(LogisticRegression(), threshold=0.2, pos_label="fall").fit(X, y)
+    h.push(model, X, y, name="first_positive", activate=True)
+    with triton.InferenceServerClient(h.grpc) as client:
+        scores = client.infer("first_positive", [tensor("features", X, "FP32")]).as_numpy("score")
+    assert scores.ravel() == pytest.approx(model.predict_proba(X)[:, 0], abs=1e-5)
+
+
 def test_a_label_that_cannot_be_exported_is_refused(h):
     options = {"zipmap": [True, False], "nocl": [True, False], "raw_scores": [True, False]}
     update_registered_converter(Cautious, "Cautious", shapes, convert, options=options)
