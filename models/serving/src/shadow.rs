@@ -77,9 +77,7 @@ impl Models {
             // An entity that nobody knows has no score.
             let found = beside.routed.shadow_of(entity.as_bytes(), beside.answered);
             let Some(found) = found.filter(|_| !score.is_nan()) else { continue };
-            let is_same_view = found.view().map(|view| view.fingerprint())
-                == beside.answered.view().map(|view| view.fingerprint());
-            if is_same_view && !found.rules().applies(row.values()) {
+            if is_same_view(found, beside.answered) && !found.rules().applies(row.values()) {
                 continue;
             }
             shadow = Some(found);
@@ -103,6 +101,11 @@ impl Models {
         shadow: &Arc<Loaded>,
         (asked, scores): (Asked, Vec<f32>),
     ) {
+        // A shadow with another view needs to know whose rows they are. That is no fault of its own.
+        let is_anonymous = matches!(&asked, Asked::Rows { entities, .. } if entities.is_empty());
+        if is_anonymous && !is_same_view(shadow, beside.answered) {
+            return;
+        }
         // The time of the rows that go on, of that of all.
         let share = scores.len() as f64 / beside.scores.len().max(1) as f64;
         self.shadows.offer(Answered {
@@ -175,6 +178,10 @@ impl Shadows {
         }
         totals
     }
+}
+
+fn is_same_view(one: &Loaded, other: &Loaded) -> bool {
+    one.view().map(|view| view.fingerprint()) == other.view().map(|view| view.fingerprint())
 }
 
 fn pair_of(answered: &Answered) -> Pair {
@@ -254,15 +261,10 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
         }
         Asked::Rows { values, entities, sent } => (values, entities, sent),
     };
-    let view = |loaded: &Loaded| loaded.view().map(|view| view.fingerprint().to_owned());
-    if view(shadow) == view(active) {
+    if is_same_view(shadow, active) {
         let own = shadow.model().score_batch(Batch::of(values, scores.len()))?;
         shadow.watch().observe_rows(&values.values, &[], &own, &[]);
         return Ok(own);
-    }
-    if entities.is_empty() {
-        let said = "the caller sent rows of another view, and not whose they are";
-        return Err(ServingError::Invalid(said.to_owned()));
     }
     // Another view: its own rows, as they are by now.
     let mut own = FeatureRows::default();

@@ -97,7 +97,7 @@ def test_a_text_is_shown_only_to_whoever_may_read_its_column(secure):
     status, answer = secure.get("/get-online-features", portal, {**asked, "features": ["kinds:kind"]})
     assert status == 403 and "needs service_record.kind" in answer, answer
     analyst = secure.person("ann", "analyst")
-    assert secure.sql("SELECT count(text) AS n FROM feature_current", analyst) == [{"n": 0}]
+    assert {row.get("text") for row in secure.sql("SELECT text FROM feature_current", analyst)} == {None}
     name = COMMENT.replace("service_record.comment", "service_record.resident_key>resident.name_mask")
     assert "identifies a person" in push_view(secure, "names", name).stderr
 
