@@ -66,7 +66,7 @@ def _threshold(model: Any) -> tuple[Any, Any]:
 def named_positive(model: Any) -> Any:
     """The class that a model itself calls positive, or None."""
     model = unwrapped(model, THRESHOLDS)
-    if hasattr(model, "steps"):
+    if isinstance(getattr(model, "steps", None), list):
         return named_positive(model.steps[-1][1])
     positive = _threshold(model)[1] if kind(model) in THRESHOLDS else None
     return positive if positive in (classes_of(model) or []) else None

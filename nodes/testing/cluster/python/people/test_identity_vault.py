@@ -198,7 +198,8 @@ def test_no_file_of_an_unencrypted_node_has_an_identifier(office, tmp_path):
         row = {"resident_key": "new", "name_mask": NAME, "id_mask": NUMBER}
         assert "2 rejected" in load(row, row | {"电话": PHONE, "卡": CARD}, row | {"sex": f"问{SON}"}).stdout
         assert "is no key" in load({"resident_key": "330121310414965", "sex": "M"}).stderr
-        assert done(run("events", "dead-letters", "--format", "csv")).count("roster") == 2
+        letters = done(run("events", "dead-letters", "--format", "csv"))
+        assert letters.count("roster") == 3 and "330121310414965" not in letters
         done(run("lake", "seal"))
         done(run("cluster", "backup", "--out", folder / "backup"))
         (folder / "metrics").write_bytes(call(node.http, "/metrics")[2])
