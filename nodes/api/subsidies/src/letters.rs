@@ -100,6 +100,7 @@ impl<'a> Writer<'a> {
             claim,
             recovered: subsidies.claims.recoveries(&claim.id),
             workings: &policy.and_then(|it| Answers::workings(it, record)).unwrap_or_default(),
+            grounds: &policy.and_then(|it| Answers::grounds(it, record)).unwrap_or_default(),
             names: &self.names,
             office: &self.office,
         };

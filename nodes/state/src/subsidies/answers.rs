@@ -107,6 +107,18 @@ impl<'a> Answers<'a> {
         earlier.into_iter().chain([(record.month.clone(), inputs)]).map(derive).collect()
     }
 
+    /// Why the policy gave nothing in a recorded decision, in the order of its recorded reasons.
+    pub fn grounds(
+        policy: &Policy,
+        record: &ledger::BenefitRecord,
+    ) -> Option<Vec<policies::Ground>> {
+        let Recorded { known_on, inputs, .. } = serde_json::from_str(&record.inputs).ok()?;
+        let asked = (Month::parse(&record.month)?, Date::parse(&known_on)?);
+        let answer = entitlements::answer_by(policy, asked, &inputs).ok()?;
+        let policies::Outcome::None(failures) = answer.outcome else { return None };
+        Some(failures.into_iter().map(|it| it.ground).collect())
+    }
+
     /// How a resident matches every policy in force.
     pub fn of(&self, resident: &str) -> Result<Vec<entitlements::Due>, schema::Refusal> {
         self.with_records(|entitlements, records| entitlements.of(resident, self.now_us, records))
@@ -287,14 +299,14 @@ fn written(
     };
     let failed = failures.iter().map(|failure| Reason {
         clause: failure.clause.clone(),
-        say: failure.say.clone(),
+        say: failure.ground.to_string(),
         holds: false,
         by: failure.by.clone().unwrap_or_default(),
     });
     let mut reasons: Vec<Reason> = failed.collect();
     // While something is missing nobody knows which needs hold.
     if !matches!(outcome, Outcome::Partial(_)) {
-        let fails = |say: &str| failures.iter().any(|failure| failure.say == say);
+        let fails = |say: &str| failures.iter().any(|failure| failure.ground.to_string() == say);
         let held = in_force.needs().filter(|(_, say)| !fails(say));
         reasons.extend(held.map(|(clause, say)| Reason {
             clause: clause.to_owned(),

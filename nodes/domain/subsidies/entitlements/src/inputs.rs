@@ -1,6 +1,6 @@
 //! What an answer was made of, as texts: stored with a decision, it gives the same answer for ever.
 
-use policies::{Answer, Date, Failure, Month, Outcome, Policy, Told};
+use policies::{Answer, Date, Failure, Ground, Month, Outcome, Policy, Told};
 use schema::Refusal;
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ impl Input {
 }
 
 /// The answer to inputs: nothing else goes into it.
-pub(crate) fn answer_by(
+pub fn answer_by(
     policy: &Policy,
     (month, known_on): (Month, Date),
     inputs: &[Input],
@@ -50,8 +50,8 @@ pub(crate) fn answer_by(
         let date =
             Date::parse(&gone.value).ok_or_else(|| unread(gone, "write a day as 2027-03-31"))?;
         if month > policy.life.last_month(date.month()) {
-            let say = format!("has died or moved away on {date}");
-            let failure = Failure { clause: String::new(), say, by: None, holds_from: None };
+            let ground = Ground::Gone(date);
+            let failure = Failure { clause: String::new(), ground, by: None, holds_from: None };
             return Ok(Answer { month, outcome: Outcome::None(vec![failure]), next_date: None });
         }
     }

@@ -44,7 +44,7 @@ pub use district::DistrictSource;
 pub use entitlements::{Entitlements, Records, Transition};
 pub use help::help_of;
 pub use income::Money;
-pub use inputs::{Input, Of, told};
+pub use inputs::{Input, Of, answer_by, told};
 pub use marks::Matched;
 pub use proposal::{GROUPS, Groups, Proposal};
 pub use reading::{Due, Page};

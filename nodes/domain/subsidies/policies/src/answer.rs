@@ -50,11 +50,35 @@ pub struct Lack {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     pub clause: String,
-    pub say: String,
+    pub ground: Ground,
     /// What is missing or too much, where it is a number: `12.4元/月`.
     pub by: Option<String>,
     /// The first month's day from which the need holds by time alone.
     pub holds_from: Option<Date>,
+}
+
+/// Why a policy gives nothing. Its text stands in the ledger, and so cannot change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ground {
+    /// A need fails; in the policy's own words.
+    Need(String),
+    /// The person has help by this other policy, which excludes it.
+    OtherHelp(String),
+    /// All needs hold, and the amount is this, with its unit.
+    Amount(String),
+    /// The person died or moved away on this day.
+    Gone(Date),
+}
+
+impl std::fmt::Display for Ground {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Need(words) => out.write_str(words),
+            Self::OtherHelp(policy) => write!(out, "not together with {policy}"),
+            Self::Amount(due) => write!(out, "what is due comes to {due}"),
+            Self::Gone(day) => write!(out, "has died or moved away on {day}"),
+        }
+    }
 }
 
 impl Policy {
@@ -124,22 +148,22 @@ impl<'a> InForce<'a> {
     }
 
     fn failures(&self, people: &People<'a>) -> Vec<Failure> {
-        let plain = |clause: &str, say: String| Failure {
+        let plain = |clause: &str, ground: Ground| Failure {
             clause: clause.to_owned(),
-            say,
+            ground,
             by: None,
             holds_from: None,
         };
         let others = self.policy.not_with.iter().enumerate();
         let others = others.filter(|(at, _)| people.other_help >> at & 1 == 1);
         let mut failures: Vec<Failure> =
-            others.map(|(_, other)| plain("", format!("not together with {other}"))).collect();
+            others.map(|(_, other)| plain("", Ground::OtherHelp(other.clone()))).collect();
         let scope = self.scope(people);
         for need in &self.version.needs {
             if scope.truth(need.holds) == Truth::No {
                 failures.push(Failure {
                     clause: need.clause.clone(),
-                    say: need.say.clone(),
+                    ground: Ground::Need(need.say.clone()),
                     by: self.gap(&scope, need.holds),
                     holds_from: self.holds_from(people, need),
                 });
@@ -150,7 +174,7 @@ impl<'a> InForce<'a> {
                 self.version.amounts.iter().map(|amount| amount.clause.as_str()).collect();
             let due = scope.number(self.version.due).unwrap_or(Exact::ZERO);
             let due = self.money(due);
-            failures.push(plain(&clauses.join(", "), format!("what is due comes to {due}")));
+            failures.push(plain(&clauses.join(", "), Ground::Amount(due)));
         }
         failures
     }

@@ -58,7 +58,7 @@ fn missing(head: &str, ways: &[Vec<Lack>]) -> Vec<String> {
 }
 
 fn failure(failure: &Failure) -> String {
-    let mut said = format!("fails: {}", failure.say);
+    let mut said = format!("fails: {}", failure.ground);
     if !failure.clause.is_empty() {
         said = format!("{said} (clause {})", failure.clause);
     }

@@ -40,7 +40,7 @@ mod verdict;
 mod version;
 mod workings;
 
-pub use answer::{Answer, Failure, Lack, Outcome};
+pub use answer::{Answer, Failure, Ground, Lack, Outcome};
 pub use cases::{CaseResult, Uncovered};
 pub use date::{Date, Month};
 pub use exact::{Exact, Rounding};

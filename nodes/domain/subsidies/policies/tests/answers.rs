@@ -128,7 +128,7 @@ fn every_need_that_fails_is_told_with_how_much_and_until_when() {
     let Outcome::None(failures) = answer(&policy, "2027-03", &facts).outcome else { panic!() };
     let [district, age] = failures.as_slice() else { panic!("{failures:#?}") };
     assert_eq!(
-        (district.say.as_str(), &district.by, district.holds_from),
+        (district.ground.to_string().as_str(), &district.by, district.holds_from),
         ("户籍在本区", &None, None)
     );
     assert_eq!((age.clause.as_str(), age.by.as_deref()), ("2", Some("2岁")));

@@ -14,11 +14,8 @@ use crate::owed::Recovered;
 use crate::paper::{Paper, yuan};
 use award::{Award, amount, span};
 use ledger::BenefitRecord;
-use policies::{Date, Month, Workings, cite};
+use policies::{Date, Ground, Month, Workings, cite};
 use std::collections::BTreeMap;
-
-/// How the reason begins for which a policy was not evaluated at all.
-const GONE: &str = "has died or moved away on ";
 
 /// Who writes, and who answers the telephone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -57,6 +54,8 @@ pub struct Letter<'a> {
     pub recovered: &'a [Recovered],
     /// The record's own month comes last.
     pub workings: &'a [(Month, Workings)],
+    /// One for each reason of the record that fails. Where they are unknown, the recorded words are shown.
+    pub grounds: &'a [Ground],
     /// The Chinese names of policies, by their ids.
     pub names: &'a BTreeMap<String, String>,
     pub office: &'a Office,
@@ -70,6 +69,16 @@ pub(crate) fn day(date: Date) -> String {
 /// `2027年3月`.
 pub(crate) fn month(month: Month) -> String {
     format!("{}年{}月", month.year(), month.number())
+}
+
+/// The Chinese for the few values and names of facts that the policy language has itself.
+fn title(word: &str) -> &str {
+    match word {
+        "yes" => "是",
+        "no" => "否",
+        "household members" => "家庭成员",
+        other => other,
+    }
 }
 
 impl Letter<'_> {
@@ -241,20 +250,17 @@ impl Letter<'_> {
         }
     }
 
-    /// Recorded answers have a few English sentences, which have to stay for replays.
-    fn in_chinese(&self, sentence: &str) -> String {
-        if let Some(date) = sentence.strip_prefix(GONE).and_then(Date::parse) {
-            match self.died.filter(|died| *died <= self.decided) {
-                Some(died) => format!("据登记，已于{}去世", day(died)),
-                None => format!("据登记，{}起已迁出或不在册", day(date)),
+    fn ground(&self, ground: &Ground) -> String {
+        match ground {
+            Ground::Need(words) => words.clone(),
+            Ground::OtherHelp(other) => {
+                format!("不能和{}同时领", self.names.get(other).unwrap_or(other))
             }
-        } else if let Some(other) = sentence.strip_prefix("not together with ") {
-            format!("不能和{}同时领", self.names.get(other).map_or(other, String::as_str))
-        } else if let Some(sum) = sentence.strip_prefix("what is due comes to ") {
-            format!("算出的金额是{sum}")
-        } else {
-            let words = [("yes", "是"), ("no", "否"), ("household members", "家庭成员")];
-            words.iter().find(|word| word.0 == sentence).map_or(sentence, |word| word.1).to_owned()
+            Ground::Amount(sum) => format!("算出的金额是{sum}"),
+            Ground::Gone(date) => match self.died.filter(|died| *died <= self.decided) {
+                Some(died) => format!("据登记，已于{}去世", day(died)),
+                None => format!("据登记，{}起已迁出或不在册", day(*date)),
+            },
         }
     }
 
@@ -268,15 +274,15 @@ impl Letter<'_> {
         // Who is refused reads first what is missing.
         let (holds, fails): (Vec<&Reason>, Vec<&Reason>) =
             answer.reasons.iter().partition(|reason| reason.holds);
-        let is_gone = fails.iter().any(|reason| reason.say.starts_with(GONE));
+        let is_gone = self.grounds.iter().any(|it| matches!(it, Ground::Gone(_)));
         let undecided = self.workings.last().map_or(&[][..], |it| &it.1.undecided);
         let holds = holds.iter().filter(|it| !is_gone && !undecided.contains(&it.say));
-        for reason in fails {
+        for (at, reason) in fails.into_iter().enumerate() {
             let by =
                 if reason.by.is_empty() { String::new() } else { format!("，差{}", reason.by) };
             paper.say(format!(
                 "不符合：{}{by}{}。",
-                self.in_chinese(&reason.say),
+                self.grounds.get(at).map_or_else(|| reason.say.clone(), |it| self.ground(it)),
                 cite(&reason.clause)
             ));
         }
@@ -285,7 +291,7 @@ impl Letter<'_> {
         }
         if let Outcome::Partial(missing) = &answer.outcome {
             for each in missing {
-                paper.say(format!("还缺：{}。", self.in_chinese(&each.fact)));
+                paper.say(format!("还缺：{}。", title(&each.fact)));
             }
         }
         paper.say(format!("依据：{}。", answer.document));
@@ -301,7 +307,7 @@ impl Letter<'_> {
                     month(date.month())
                 }
                 Some(date) => day(date),
-                None => self.in_chinese(&datum.value),
+                None => title(&datum.value).to_owned(),
             };
             paper.row(&[&datum.fact, &value, &datum.source, &since]);
         }

@@ -4,7 +4,7 @@ use crate::district::{District, OLD_AGE, month, said};
 use claims::{
     Calendar, ClaimStep, Could, Deadlines, Grant, Letter, Member, Office, Paid, Paper, statement,
 };
-use policies::{Date, Workings};
+use policies::{Date, Ground, Workings};
 
 fn office() -> Office {
     Office {
@@ -20,6 +20,10 @@ fn letter(district: &District) -> Paper {
 }
 
 pub(crate) fn letter_of(district: &District, claim: &str, policy: &str) -> Paper {
+    letter_with(district, claim, policy, &[])
+}
+
+fn letter_with(district: &District, claim: &str, policy: &str, grounds: &[Ground]) -> Paper {
     let claim = district.claims.get(claim).unwrap();
     let letter = Letter {
         to: "王奶奶",
@@ -35,6 +39,7 @@ pub(crate) fn letter_of(district: &District, claim: &str, policy: &str) -> Paper
             claim.decided.unwrap().month(),
             Workings { steps: vec!["金额：100元".to_owned()], undecided: Vec::new() },
         )],
+        grounds,
         names: &std::collections::BTreeMap::new(),
         office: &office(),
     };
@@ -135,6 +140,15 @@ fn a_refusal_says_what_fails_and_the_last_day_counts_from_the_delivery() {
     let paper = letter(&district);
     let text = paper.text();
     assert!(text.contains("不符合：年满80周岁，差1岁（第2条）。\n符合：户籍在本区"), "{text}");
+    for (ground, sentence) in [
+        (Ground::OtherHelp("低保".to_owned()), "不符合：不能和低保同时领"),
+        (Ground::Amount("0元".to_owned()), "不符合：算出的金额是0元"),
+        (Ground::Gone(Date::parse("2026-01-09").unwrap()), "2026年1月9日起已迁出或不在册"),
+        (Ground::Need("not together with a child".to_owned()), "不符合：not together with a child"),
+    ] {
+        let text = letter_with(&district, "c1", "高龄津贴", &[ground]).text();
+        assert!(text.contains(sentence), "{text}");
+    }
     assert!(text.contains("有60天时间。\n最晚是2026年10月8日。"), "{text}");
     assert!(text.contains("理由：不到80岁 决定人：<b>没有人</b>\n"), "{text}");
     assert!(paper.html().contains("&lt;b&gt;没有人&lt;/b&gt;") && !paper.html().contains("<b>"));

@@ -91,7 +91,7 @@ fn answer(policy: &Policy, month: Month, known: Date, inputs: &[(String, String)
         policies::Outcome::None(failures) => {
             reasons.extend(failures.into_iter().map(|failure| Reason {
                 clause: failure.clause,
-                say: failure.say,
+                say: failure.ground.to_string(),
                 holds: false,
                 by: failure.by.unwrap_or_default(),
             }));
