@@ -26,7 +26,7 @@ pub use aggregates::part::{
     DEVICES_MAX, DeviceId, DeviceReading, EPISODE_GAP_US, NEWEST_MAX, Part, SAMPLE_MAX,
 };
 pub use aggregates::summary::{Reading, Summary, Tile};
-pub use expressions::{CLOCK_HOUR, Expression, ExpressionError, Operation, Step};
+pub use expressions::{ClockField, Expression, ExpressionError, Operation, Step};
 pub use sequences::{
     Cancel, Delivery, HistoryMark, LastPacket, LatePacket, Recorded, RecordedSample, SampleBuffer,
     SampleMarks, SampleStream, SampleSummaries, Sequence,

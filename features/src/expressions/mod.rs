@@ -1,13 +1,13 @@
 //! Arithmetic over other features of a view and over values of the request.
 //!
-//! Only operations that IEEE 754 rounds in one way are in it, each done in the order written: two
-//! machines give the same bits. A missing input makes the result missing, as NULL does in SQL; so does a
+//! Two machines give the same bits: operations are done in the order written, IEEE 754 rounds them in one way, and
+//! the logarithm is computed in software. A missing input makes the result missing, as NULL does in SQL; so does a
 //! result that is no finite number.
 
 mod parse;
 
 pub(crate) use parse::REQUEST_PREFIX;
-pub use parse::{CLOCK_HOUR, Operation, Step};
+pub use parse::{ClockField, Operation, Step};
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ pub enum ExpressionError {
     )]
     Deep { at: usize, max: usize },
     #[error(
-        "expression, character {at}: {name:?} is no function: it is min, max, abs, sqrt, floor, ceil, round, if, coalesce or is_missing"
+        "expression, character {at}: {name:?} is no function: it is min, max, abs, sqrt, ln, floor, ceil, round, if, coalesce or is_missing"
     )]
     Function { at: usize, name: String },
     #[error("expression, character {at}: {name} takes {want} values, {got} are given")]
@@ -71,6 +71,12 @@ impl Expression {
     /// The features and request values that it reads.
     pub fn names(&self) -> &[String] {
         &self.names
+    }
+
+    /// Whether it has `ln` or `clock.weekday`, which the last release cannot read.
+    pub fn has_new_terms(&self) -> bool {
+        self.steps.iter().any(|step| matches!(step, Step::Do(Operation::Ln, _)))
+            || self.names.iter().any(|name| ClockField::named(name) == Some(ClockField::Weekday))
     }
 
     /// The results for `N` rows at once, with `input` giving the values of the name at a place of
@@ -134,6 +140,7 @@ impl Operation {
             Self::Negate => update(first, |a| -a),
             Self::Abs => update(first, f64::abs),
             Self::Sqrt => update(first, f64::sqrt),
+            Self::Ln => update(first, |a| finite(libm::log(a))),
             Self::Floor => update(first, f64::floor),
             Self::Ceil => update(first, f64::ceil),
             Self::Round => update(first, f64::round_ties_even),
@@ -202,6 +209,7 @@ mod tests {
             ("round(2.5) + floor(-0.5) + ceil(0.1) + abs(-2)", 4.0),
             ("request.c * 1e2", 50.0),
             ("coalesce(nothing, a) + is_missing(nothing)", 4.0),
+            ("ln(1) + ln(b) / ln(2)", 2.0),
             ("a == 3", 1.0),
             ("a != 3", 0.0),
             (".5 + 1.5e-1", 0.65),
@@ -217,6 +225,9 @@ mod tests {
             "1 / 0",
             "0 / 0",
             "sqrt(-1)",
+            "ln(0)",
+            "1 / ln(0)",
+            "ln(-1)",
             "1e308 * 10",
             "if(nothing, 1, 2)",
             "max(1, nothing)",

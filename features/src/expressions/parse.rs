@@ -4,10 +4,28 @@ use super::{EXPRESSION_BYTES_MAX, EXPRESSION_STEPS_MAX, ExpressionError};
 
 /// What stands before the name of a value of the request.
 pub(crate) const REQUEST_PREFIX: &str = "request.";
-/// The name of the time of day at which a view is read, in hours.
-pub const CLOCK_HOUR: &str = "clock.hour";
+const CLOCK_PREFIX: &str = "clock.";
 /// How deep parentheses, functions and signs may stand in each other.
 const DEPTH_MAX: usize = 32;
+
+/// What an expression can read of the local time at which its view is read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClockField {
+    /// 13.5 at 13:30.
+    Hour,
+    /// From 0 for Monday to 6, as in pandas.
+    Weekday,
+}
+
+impl ClockField {
+    pub fn named(name: &str) -> Option<Self> {
+        match name {
+            "clock.hour" => Some(Self::Hour),
+            "clock.weekday" => Some(Self::Weekday),
+            _ => None,
+        }
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Step {
@@ -32,6 +50,7 @@ pub enum Operation {
     NotEqual,
     Abs,
     Sqrt,
+    Ln,
     Floor,
     Ceil,
     Round,
@@ -43,11 +62,12 @@ pub enum Operation {
 }
 
 /// A function's name, what it does, and how many values it takes: none stands for one or more.
-const FUNCTIONS: [(&str, Operation, Option<usize>); 10] = [
+const FUNCTIONS: [(&str, Operation, Option<usize>); 11] = [
     ("min", Operation::Min, None),
     ("max", Operation::Max, None),
     ("abs", Operation::Abs, Some(1)),
     ("sqrt", Operation::Sqrt, Some(1)),
+    ("ln", Operation::Ln, Some(1)),
     ("floor", Operation::Floor, Some(1)),
     ("ceil", Operation::Ceil, Some(1)),
     ("round", Operation::Round, Some(1)),
@@ -188,8 +208,8 @@ impl<'a> Parser<'a> {
         }
         if let Some(of_request) = rest.strip_prefix(REQUEST_PREFIX) {
             end = REQUEST_PREFIX.len() + word(of_request);
-        } else if let Some(behind) = rest.strip_prefix(CLOCK_HOUR) {
-            end = CLOCK_HOUR.len() + word(behind);
+        } else if let Some(behind) = rest.strip_prefix(CLOCK_PREFIX) {
+            end = CLOCK_PREFIX.len() + word(behind);
         }
         let name = &rest[..end];
         let known = self.names.iter().position(|each| each == name);

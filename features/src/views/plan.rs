@@ -2,7 +2,7 @@
 
 use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::Part;
-use crate::expressions::{CLOCK_HOUR, Expression, REQUEST_PREFIX};
+use crate::expressions::{ClockField, Expression, REQUEST_PREFIX};
 use crate::sequences::Sequence;
 use crate::views::chronicle::{ChroniclePlan, RowSelection};
 use crate::views::column::{ColumnPath, SiteField, Step, Transform};
@@ -109,8 +109,7 @@ pub(crate) enum Input {
     Feature(usize),
     /// A value of the request, and what stands in where none is sent.
     Request(usize, Option<f64>),
-    /// The time of day in hours.
-    ClockHour,
+    Clock(ClockField),
 }
 
 impl Plan {
@@ -208,8 +207,10 @@ fn inputs(expression: &Expression, all: &[FeatureDef], request: &[RequestValue])
             let at = request.iter().position(|value| value.name == sent).unwrap_or_default();
             Input::Request(at, request.get(at).and_then(|value| value.default))
         }
-        None if name == CLOCK_HOUR => Input::ClockHour,
-        None => Input::Feature(all.iter().position(|def| def.name == *name).unwrap_or_default()),
+        None => ClockField::named(name).map_or_else(
+            || Input::Feature(all.iter().position(|def| def.name == *name).unwrap_or_default()),
+            Input::Clock,
+        ),
     };
     expression.names().iter().map(of).collect()
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::aggregates::aggregate::Aggregate;
-use crate::expressions::{CLOCK_HOUR, Expression, ExpressionError, REQUEST_PREFIX};
+use crate::expressions::{ClockField, Expression, ExpressionError, REQUEST_PREFIX};
 use crate::sequences::Sequence;
 use crate::views::chronicle::RowsColumn;
 use crate::views::column::{ColumnPath, Transform};
@@ -322,7 +322,7 @@ impl FeatureDef {
     }
 
     fn reads_clock(&self) -> bool {
-        matches!(&self.source, Source::Expression(it) if it.names().iter().any(|name| name == CLOCK_HOUR))
+        matches!(&self.source, Source::Expression(it) if it.names().iter().any(|name| ClockField::named(name).is_some()))
     }
 
     fn check_inputs(
@@ -336,7 +336,7 @@ impl FeatureDef {
                 Some(sent) if !request.iter().any(|value| value.name == sent) => {
                     return Err(ExpressionError::Request(sent.to_owned()).into());
                 }
-                None if name != CLOCK_HOUR && !before.contains(name.as_str()) => {
+                None if ClockField::named(name).is_none() && !before.contains(name.as_str()) => {
                     return Err(ExpressionError::Name(name.clone()).into());
                 }
                 _ => {}

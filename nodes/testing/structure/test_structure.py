@@ -20,7 +20,7 @@ DOMAIN = {name for name, crate in CRATES.items() if crate.folder.startswith("nod
 DETERMINISTIC = DOMAIN | {"access", "features", "registry", "schema", "scores", "state"}
 PURE_LIBRARIES = {
     "chrono", "hashbrown", "imbl", "postcard", "prefetch-index", "ring", "serde", "serde_json", "sha2", "smallvec",
-    "siphasher", "strsim", "thiserror", "toml", "triomphe", "xxhash-rust", "csv", "unicode-width", "rmp-serde",
+    "siphasher", "strsim", "thiserror", "toml", "triomphe", "xxhash-rust", "csv", "unicode-width", "rmp-serde", "libm",
     "derive_more",
 }
 IMPURE = r"SystemTime|SystemRandom|(?:Instant|Utc|Local)::now|HashMap<f|std::(?:env|fs|net|thread)"

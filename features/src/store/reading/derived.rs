@@ -1,7 +1,7 @@
 //! Fills in the expressions of rows whose other features have been read.
 
 use super::Override;
-use crate::expressions::{MISSING, finite};
+use crate::expressions::{ClockField, MISSING, finite};
 use crate::views::clock::Clock;
 use crate::views::plan::{ExpressionPlan, Input, Plan};
 use crate::{FeatureRows, FeatureView, Status, Store};
@@ -71,7 +71,7 @@ impl<'a> Derivation<'a> {
             Input::Request(at, default) => {
                 [self.request.get(at).copied().flatten().or(default).map_or(MISSING, finite); N]
             }
-            Input::ClockHour => [self.hour(); N],
+            Input::Clock(field) => [self.clock_value(field); N],
         });
         // For each row, the newest time of its inputs and the set of their statuses.
         let mut inherited = [(0, 0); N];
@@ -100,10 +100,14 @@ impl<'a> Derivation<'a> {
         }
     }
 
-    fn hour(&self) -> f64 {
+    fn clock_value(&self, field: ClockField) -> f64 {
         let minute =
             self.as_of_us.div_euclid(MINUTE_US) + self.clock.offset_us(self.as_of_us) / MINUTE_US;
-        minute.rem_euclid(24 * 60) as f64 / 60.0
+        match field {
+            ClockField::Hour => minute.rem_euclid(24 * 60) as f64 / 60.0,
+            // 1970 began on a Thursday.
+            ClockField::Weekday => (minute.div_euclid(24 * 60) + 3).rem_euclid(7) as f64,
+        }
     }
 }
 

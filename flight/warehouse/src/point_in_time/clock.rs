@@ -1,6 +1,6 @@
 //! The time of day in a view, as the online store has it.
 
-use features::follows_cluster_zone;
+use features::{ClockField, follows_cluster_zone};
 use schema::calendar::HOUR_US;
 
 /// By a view's `utc_offset_h`. Arguments and results are SQL.
@@ -20,6 +20,14 @@ impl Clock {
     /// Whole hours, plus 24 so that the division rounds down.
     pub(super) fn offset_h(self, at_us: &str) -> String {
         format!("(({} + 86400000000) // 3600000000)", self.offset_us(at_us))
+    }
+
+    pub(super) fn field(self, field: ClockField, at_us: &str) -> String {
+        let minute = format!("({} // 60000000)", self.local_us(at_us));
+        match field {
+            ClockField::Hour => format!("(CAST({minute} % 1440 AS DOUBLE) / 60)"),
+            ClockField::Weekday => format!("CAST(({minute} // 1440 + 3) % 7 AS DOUBLE)"),
+        }
     }
 
     pub(super) fn local_us(self, at_us: &str) -> String {

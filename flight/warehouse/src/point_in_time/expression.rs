@@ -84,6 +84,7 @@ fn operation_sql(operation: Operation, operands: &[String]) -> String {
         Operation::Abs => format!("abs({})", one()),
         // DuckDB fails where there is no root.
         Operation::Sqrt => once("CASE WHEN each >= 0 THEN sqrt(each) END"),
+        Operation::Ln => once("CASE WHEN each > 0 THEN ln(each) END"),
         Operation::Floor => format!("floor({})", one()),
         Operation::Ceil => format!("ceil({})", one()),
         // A cast goes to the even neighbour; what is too large for it is whole already.

@@ -7,7 +7,7 @@ use std::{
     fmt::Write as _,
 };
 
-use features::{CLOCK_HOUR, Expression, FeatureDef, FeatureView, Source};
+use features::{ClockField, Expression, FeatureDef, FeatureView, Source};
 use schema::sql::identifier;
 
 use super::{expression::expression_sql, sql::narrow};
@@ -94,13 +94,11 @@ impl<'a> Worked<'a> {
 
     /// The value and its time, before anybody looked whether it is a number that the vector can hold.
     fn made(&self, sql: &mut String, at: usize, expression: &Expression) {
+        let clock = super::clock::Clock(self.view.utc_offset_h());
         let value = expression_sql(expression, |name| match self.place(name) {
             Some(input) => format!("f{input}"),
-            None if name == CLOCK_HOUR => format!(
-                "(CAST(({} // 60000000) % 1440 AS DOUBLE) / 60)",
-                super::clock::Clock(self.view.utc_offset_h()).local_us("at_us")
-            ),
-            None => self.of_request(name),
+            None => ClockField::named(name)
+                .map_or_else(|| self.of_request(name), |field| clock.field(field, "at_us")),
         });
         let times = self.inputs(expression).into_iter().map(|input| format!("t{input}"));
         let times: Vec<String> = std::iter::once("0".to_owned()).chain(times).collect();

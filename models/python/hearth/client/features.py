@@ -72,6 +72,10 @@ class Feature:
     def sqrt(self) -> Feature:
         return _expression("sqrt({})", self)
 
+    def log(self) -> Feature:
+        """The natural logarithm; missing for 0 and below."""
+        return _expression("ln({})", self)
+
     def __abs__(self) -> Feature:
         return _expression("abs({})", self)
 

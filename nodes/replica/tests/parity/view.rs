@@ -255,7 +255,7 @@ name = 'compared'
 expression = '(heat < doors) + 2 * (heat <= doors) + 4 * (heat > all) + 8 * (heat >= all) + 16 * (all == doors) + 32 * (all != doors)'
 [[feature]]
 name = 'rounded'
-expression = 'round(heat) + floor(heat / 3) * ceil(heat / 7) - sqrt(heat) + abs(-heat)'
+expression = 'round(heat) + floor(heat / 3) * ceil(heat / 7) - sqrt(heat) + abs(-heat) + ln(heat) * clock.weekday'
 ttl_us = 60_000_000
 [[feature]]
 name = 'chosen'

@@ -5,9 +5,9 @@
 
 use crate::Inference;
 use authorization::status::from_raft;
-use features::{Aggregate, FeatureView, Source};
+use features::{Aggregate, FeatureDef, FeatureView, Source};
 use raft::ReadLevel;
-use state::Command;
+use state::{Command, Level};
 use tonic::Status;
 
 macro_rules! shipped_views {
@@ -26,6 +26,11 @@ pub(crate) async fn push_command(
 ) -> Result<Command, Status> {
     let replica = &inference.replica;
     let Ok(view) = FeatureView::parse(&text) else { return Ok(Command::PushView { text, author }) };
+    let has_new_terms =
+        |it: &FeatureDef| matches!(&it.source, Source::Expression(it) if it.has_new_terms());
+    if view.definitions().iter().any(has_new_terms) {
+        replica.until_level(|level| level >= Level::V2).await.map_err(|error| from_raft(&error))?;
+    }
     let keys = [
         leaves_limit_open(&view).then_some("exact_rows"),
         leaves_rounding_open(&view).then_some("exact_quantiles"),

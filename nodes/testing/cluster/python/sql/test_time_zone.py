@@ -24,6 +24,8 @@ feature = [
   {{ name = "of_year", kind = "door", aggregate = "hour_share", hour = 19, window = "365d" }},
   {{ name = "usual", kind = "door", aggregate = "hour_mean", window = "90d" }},
   {{ name = "clock_h", expression = "clock.hour" }},
+  {{ name = "weekday", expression = "clock.weekday" }},
+  {{ name = "log_h", expression = "ln(clock_h)" }},
 ]"""
 
 
@@ -76,6 +78,7 @@ def test_a_habit_keeps_its_hour_over_a_clock_change_online_and_in_sql(site):
     follows, fixed = (site.sql(f"FROM features_at('{view}', (SELECT 'w00', '{moment}'), known_at := now())")[0]
                       for view in ("follows", "fixed"))
     assert (follows["share"], follows["usual"], follows["clock_h"]) == (1, 1, 20.5)
+    assert (follows["weekday"], follows["log_h"]) == ((CHANGE.weekday() + 2) % 7, pytest.approx(3.0204249))
     assert 0 < fixed["share"] < 1 and fixed["usual"] < 0.5
     site.done("verify-parity")
 
