@@ -154,13 +154,21 @@ impl Store {
     }
 
     /// Whether the view reads a kind of its own table of which this key has had an event.
-    fn has_events_of_table(&self, view: &FeatureView, table: &str, slot: usize) -> bool {
-        let Some(bundle) = self.rosters[view.entity() as usize].series(slot) else { return false };
-        let topics = bundle.topics();
+    fn has_events_of_table(
+        &self,
+        view: &FeatureView,
+        table: &str,
+        slot: usize,
+        as_of_us: i64,
+    ) -> bool {
+        let topics = self.rosters[view.entity() as usize].series(slot).map(Bundle::topics);
+        let is_waiting = |topic: Topic| {
+            self.ahead.reached((view.entity(), slot), topic.kind(), as_of_us).next().is_some()
+        };
         let kinds = view.definitions().iter().filter_map(|it| it.source.kind_of_table(table));
-        kinds
-            .filter_map(|kind| Topic::named(Some(&kind), &self.kinds))
-            .any(|topic| topics[usize::from(topic.code())])
+        kinds.filter_map(|kind| Topic::named(Some(&kind), &self.kinds)).any(|topic| {
+            topics.is_some_and(|it| it[usize::from(topic.code())]) || is_waiting(topic)
+        })
     }
 
     /// Appends a row with its helpers, in which only the expressions are still missing.
@@ -179,7 +187,7 @@ impl Store {
         let is_listed = view.site_table().map(|table| {
             site::has_entity(asked.rows, table, asked.key)
                 // The key of a deleted row does not come back by its events.
-                || (slot.is_some_and(|slot| self.has_events_of_table(view, table, slot))
+                || (slot.is_some_and(|slot| self.has_events_of_table(view, table, slot, as_of_us))
                     && !site::was_entity(asked.rows, table, asked.key))
         });
         if is_listed == Some(false) {

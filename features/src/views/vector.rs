@@ -91,7 +91,10 @@ impl FeatureRows {
     }
 
     /// Puts other values behind those that are there.
-    pub(crate) fn extend(&mut self, other: &Self) {
+    pub fn extend(&mut self, other: &Self) {
+        for (at, payload) in &other.payloads {
+            self.payloads.insert(self.values.len() + at, payload.clone());
+        }
         self.values.extend_from_slice(&other.values);
         self.statuses.extend_from_slice(&other.statuses);
         self.event_times_us.extend_from_slice(&other.event_times_us);

@@ -36,7 +36,9 @@ pub use database::{
     read_parquet, read_parquet_batches, read_parquet_by_key, with_log_index, write_batches,
     write_parquet,
 };
-pub use database::{CHILD_NAME, Restarts, city, engine, scrub, serve_as_child, sql_type};
+pub use database::{
+    CHILD_NAME, Restarts, RunningQuery, city, engine, scrub, serve_as_child, sql_type,
+};
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
 pub use flight_wire::{
     Error, FileError, FileFault, HISTORY_HEADER, LOCAL_TIMES_KEY, LOG_INDEX_KEY,

@@ -102,6 +102,10 @@ class FeaturesMissingError(Refused, code="features_missing"):
     """A feature that the manifest requires is missing or too old."""
 
 
+class ScoreNotKeptError(Refused, code="score_not_kept"):
+    """The event of a decision was stored before, by another request or too long ago."""
+
+
 class InvalidInputError(Refused, code="invalid_input"):
     """The tensors or request values do not fit the model."""
 

@@ -14,6 +14,7 @@
 
 mod assignments;
 mod batch;
+mod captures;
 #[cfg(test)]
 mod garbage;
 mod latest;
@@ -31,6 +32,7 @@ pub mod watched;
 
 pub use assignments::{Assignments, Purpose};
 pub use batch::{Basis, EntityScore, Finding, ScoreBatch};
+pub use captures::{Capture, CapturedRow, Captures};
 pub use latest::LatestScores;
 pub use models::{ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
 pub use newest_score::NewestScore;

@@ -158,6 +158,25 @@ impl Loaded {
         self.view.as_ref()
     }
 
+    /// The view, for a call that names an entity.
+    pub fn require_view(&self) -> Result<&Arc<FeatureView>, ServingError> {
+        self.view().ok_or_else(|| {
+            ServingError::Invalid(format!(
+                "model {} has no feature view: send its features, not an entity",
+                self.name()
+            ))
+        })
+    }
+
+    /// Refuses a call that lacks a request value without a default.
+    pub fn require_request(&self, sent: &[Option<f64>]) -> Result<(), ServingError> {
+        let Some(name) = self.lacking_request(sent) else { return Ok(()) };
+        Err(ServingError::Invalid(format!(
+            "view {} needs request value `{name}`, which has no default: send it along",
+            self.require_view()?.name()
+        )))
+    }
+
     /// The first request value that has no default and is not among `sent`. A version that lacks one when nothing
     /// is sent answers only calls: the stream and backtests would have to invent it.
     pub fn lacking_request(&self, sent: &[Option<f64>]) -> Option<&str> {

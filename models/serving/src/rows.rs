@@ -3,7 +3,7 @@
 use crate::watch::Codes;
 use crate::{Loaded, Models, Row, ServingError};
 use features::{Asked, FeatureRows, FeatureVector, FeatureView, Override, Status, Store};
-use scores::ScoringState;
+use scores::{CapturedRow, ScoringState};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -15,6 +15,8 @@ pub struct Given {
     pub overrides: Vec<Override>,
     /// The key may be an identifier of the caller's own, because the caller supplies the features.
     pub is_key_optional: bool,
+    /// The entity's row at an earlier moment, which is scored instead of the present one.
+    pub captured: Option<Arc<CapturedRow>>,
 }
 
 /// Rows as a model reads them, with what is known about them.
@@ -36,6 +38,8 @@ pub struct Rows {
     /// The groups of each entity, for the rates by group.
     pub groups: Vec<Codes>,
     has_gaps: bool,
+    /// Ages count up to this time instead of the present one.
+    captured_us: Option<i64>,
 }
 
 /// Names of features, with commas between them.
@@ -55,7 +59,7 @@ impl Models {
         keys: Option<&[&str]>,
         given: &[Result<Given, ServingError>],
     ) -> Result<Rows, ServingError> {
-        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let view = loaded.require_view()?;
         let mut rows = Rows::open(state, loaded, given.len())?;
         for (at, given) in given.iter().enumerate() {
             look_ahead(state, loaded, keys.unwrap_or_default(), at);
@@ -82,7 +86,7 @@ impl Models {
         loaded: &Loaded,
         (entity, request): (&str, &[Option<f64>]),
     ) -> Result<Row, ServingError> {
-        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let view = loaded.require_view()?;
         let given = Given { request: request.to_vec(), ..Given::default() };
         let mut rows = self.read_rows(state, loaded, Some(&[entity]), &[Ok(given)])?;
         rows.refused.remove(&0).map_or_else(|| Ok(rows.to_row(view, 0, entity)), Err)
@@ -102,7 +106,7 @@ impl Rows {
         loaded: &Loaded,
         count: usize,
     ) -> Result<Self, ServingError> {
-        let width = loaded.view().ok_or_else(|| no_view(loaded))?.features().len();
+        let width = loaded.require_view()?.features().len();
         let features = FeatureRows::with_capacity(count * width);
         let as_of_us = state.clock_us().max(state.features().now_us());
         Ok(Self { features, width, log_index: state.applied(), as_of_us, ..Self::default() })
@@ -114,16 +118,25 @@ impl Rows {
         state: &dyn ScoringState,
         loaded: &Loaded,
         key: Option<&str>,
-        Given { request, overrides, is_key_optional }: &Given,
+        Given { request, overrides, is_key_optional, captured }: &Given,
     ) -> Result<bool, ServingError> {
-        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let view = loaded.require_view()?;
         let (entity, from) = (key.unwrap_or_default(), self.features.values.len());
         check_unrestricted(state, loaded, entity)?;
         let (store, rows) = (state.features(), &state.inputs());
         let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
         let may_stand_alone = key.is_none() || (*is_key_optional && !overrides.is_empty());
         let mut is_entity = false;
+        if let Some(row) = captured {
+            (self.log_index, self.as_of_us) = (row.log_index, row.as_of_us);
+            self.captured_us = Some(row.as_of_us);
+        }
         let added = self.add_with(state, loaded, entity, |into| {
+            if let Some(row) = captured {
+                into.extend(&row.features);
+                is_entity = row.is_known;
+                return is_entity;
+            }
             is_entity = key.is_some() && store.read_overridden_into(view, &asked, overrides, into);
             if !is_entity && may_stand_alone {
                 into.truncate(from);
@@ -132,14 +145,8 @@ impl Rows {
             is_entity || may_stand_alone
         });
         let is_given = |at| overrides.iter().any(|it| it.feature == at);
-        if let Some(name) = loaded.lacking_request(request)
-            && is_entity
-            && !(0..self.width).all(is_given)
-        {
-            return Err(ServingError::Invalid(format!(
-                "view {} needs request value `{name}`, which has no default: send it along",
-                view.name()
-            )));
+        if is_entity && !(0..self.width).all(is_given) {
+            loaded.require_request(request)?;
         }
         if !added? {
             let (kind, entity) = (view.entity_name().to_owned(), entity.to_owned());
@@ -169,7 +176,7 @@ impl Rows {
         (entity, request): (&str, &[Option<f64>]),
         end_us: Option<i64>,
     ) -> Result<bool, ServingError> {
-        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let view = loaded.require_view()?;
         let rows = &state.inputs();
         let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
         self.add_with(state, loaded, entity, |read| match end_us {
@@ -186,7 +193,7 @@ impl Rows {
         entity: &str,
         fill: impl FnOnce(&mut FeatureRows) -> bool,
     ) -> Result<bool, ServingError> {
-        let view = loaded.view().ok_or_else(|| no_view(loaded))?;
+        let view = loaded.require_view()?;
         let from = self.features.values.len();
         let read = &mut self.features;
         let is_known = fill(read);
@@ -195,7 +202,7 @@ impl Rows {
             &mut read.values[from..],
             statuses,
             &read.event_times_us[from..],
-            state.clock_us().max(state.features().now_us()),
+            self.captured_us.unwrap_or_else(|| state.clock_us().max(state.features().now_us())),
         );
         if is_known && found.is_refused {
             let features = loaded.rules().refused(view.names(), statuses);
@@ -243,13 +250,6 @@ fn check_unrestricted(
         entity,
         why: "the person is restricted or erased".to_owned(),
     })
-}
-
-fn no_view(loaded: &Loaded) -> ServingError {
-    ServingError::Invalid(format!(
-        "model {} has no feature view: send its features, not an entity",
-        loaded.name()
-    ))
 }
 
 impl Rows {

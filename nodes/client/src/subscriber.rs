@@ -114,6 +114,7 @@ pub struct Subscriber<S: Subscription = WatchScoresRequest> {
     /// The history that the position belongs to.
     history: Option<AsciiMetadataValue>,
     stream: Streaming<S::Update>,
+    unknown_entities: Vec<usize>,
 }
 
 impl<S: Subscription> Subscriber<S> {
@@ -147,7 +148,14 @@ impl<S: Subscription> Subscriber<S> {
             subscription.begin_at(start);
         }
         let history = headers.get(flight_wire::HISTORY_HEADER).cloned();
-        Ok(Self { client, subscription, history, stream: response.into_inner() })
+        let unknown = headers.get_all(proto::UNKNOWN_ENTITY_HEADER).iter();
+        let unknown_entities = unknown.filter_map(|it| it.to_str().ok()?.parse().ok()).collect();
+        Ok(Self { client, subscription, history, stream: response.into_inner(), unknown_entities })
+    }
+
+    /// The positions of the wanted entities that the node did not know when the stream began.
+    pub fn unknown_entities(&self) -> &[usize] {
+        &self.unknown_entities
     }
 
     /// With the position of the next update.

@@ -52,6 +52,7 @@ pub struct State {
     pub(crate) places: Places,
     pub(crate) assignments: Assignments,
     pub(crate) recent: Recent,
+    pub(crate) captures: scores::Captures,
     pub(crate) lookahead: Lookahead,
     pub(crate) changes: Changes,
     pub(crate) touches: Vec<crate::Touch>,
@@ -90,6 +91,7 @@ impl State {
             places: Places::default(),
             assignments: Assignments::default(),
             recent: Recent::default(),
+            captures: scores::Captures::default(),
             lookahead: Lookahead::default(),
             changes: Changes::default(),
             touches: Vec::new(),
@@ -146,8 +148,9 @@ impl State {
             // Senders of single events are many: theirs are looked ahead at together.
             let batch = Batch::of(commands.get(replies.len()..).unwrap_or_default(), AHEAD)?;
             let said = if batch.ends.is_empty() {
-                only_events = false;
-                vec![self.carry_out(at, Command::decode(bytes.as_ref())?)]
+                let command = Command::decode(bytes.as_ref())?;
+                only_events &= matches!(command, Command::IngestAndCapture { .. });
+                vec![self.carry_out(at, command)]
             } else {
                 self.ingest_events(at, &batch.events, &batch.ends)
             };
@@ -201,6 +204,9 @@ impl State {
                 let events = with_samples((events.iter().map(EventRef::from).collect(), samples));
                 let said = self.ingest_events(at, &events, &[events.len()]);
                 said.into_iter().next().unwrap_or(Reply::Done)
+            }
+            Command::IngestAndCapture { events, capture } => {
+                crate::capture::ingest(self, at, &events, *capture)
             }
             Command::DeclareKind(kind) => samples::declare_kind(self, *kind).into(),
             Command::DeclareBodyKind(kind) => samples::declare_body_kind(self, *kind).into(),

@@ -193,6 +193,8 @@ commands! {
     REPEATABLE Found(Level),
     /// Rows of a bulk load, of which only the key and the `columns` count, one bit each.
     ONCE LoadRows { table: String, columns: u64, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
+    /// Events as [`crate::ingest_bytes::encode`] writes them, and the row of features to capture right after them.
+    REPEATABLE IngestAndCapture { events: Vec<u8>, capture: Box<scores::Capture> },
 }
 
 /// What a command answers.

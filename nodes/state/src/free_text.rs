@@ -65,6 +65,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::ReportUnreadable(_)
         | C::IngestEvents { .. }
         | C::IngestSamples { .. }
+        | C::IngestAndCapture { .. }
         | C::RecordScores { .. }
         | C::StoreScores(_)
         | C::StoreScoresWithBases(..)

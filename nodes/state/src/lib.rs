@@ -17,6 +17,7 @@ mod admission;
 mod alarms;
 mod apply;
 mod attribution;
+mod capture;
 mod chain;
 mod check_in;
 mod checks;

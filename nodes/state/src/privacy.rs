@@ -106,6 +106,8 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
         rules::erase_home(&mut state.monitor.conditions, home, &slots, has_open_case);
     }
     state.recent.erase(&measuring);
+    // The row of a home or of a declared table may have the person's values too.
+    state.captures = scores::Captures::default();
     if let Some(resident) = slot(EntityKind::Resident, &erasure.key) {
         rules::body_sensors::erase_wearer(&mut state.monitor.conditions, resident);
     }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  start() --place--> thread: the database, here or in the SQL process --batches--> Answer
-//!                        ^-- watchdog: receiver gone, time or disk over => cancel, until the thread ends
+//!                        ^-- watchdog: receiver gone, time or disk over, or a request => cancel, until the thread ends
 //! ```
 
 use std::{
@@ -29,6 +29,7 @@ use super::{
     deep::spawn_deep,
     live_lists,
     query::{Head, Outcome, Sink, Task},
+    running::{Registration, listed},
     scan::Scan,
     spill,
     store::Store,
@@ -81,7 +82,7 @@ pub(super) async fn query(
     caller: Option<&str>,
     task: Task,
 ) -> Result<Answer, Error> {
-    rows(start(store, caller, work_of(store, task)).await?)
+    rows(start(store, caller, listed(task.sql()), work_of(store, task)).await?)
 }
 
 /// The same for rows from the node's memory.
@@ -90,12 +91,13 @@ pub(super) async fn scan(
     caller: Option<&str>,
     scan: Scan,
 ) -> Result<Answer, Error> {
-    rows(start(store, caller, Box::new(move |sink, _| scan.send(sink))).await?)
+    let sql = format!("FROM {}", scan.table.name);
+    rows(start(store, caller, sql, Box::new(move |sink, _| scan.send(sink))).await?)
 }
 
 /// Runs a task that gives no rows.
 pub(super) async fn ask(store: &Arc<Store>, task: Task) -> Result<Outcome, Error> {
-    Ok(start(store, None, work_of(store, task)).await?.0)
+    Ok(start(store, None, listed(task.sql()), work_of(store, task)).await?.0)
 }
 
 pub(super) fn unanswered() -> Error {
@@ -116,7 +118,12 @@ fn rows((outcome, batches, failure): Started) -> Result<Answer, Error> {
 }
 
 #[macros::boxed]
-async fn start(store: &Arc<Store>, caller: Option<&str>, work: Work) -> Result<Started, Error> {
+async fn start(
+    store: &Arc<Store>,
+    caller: Option<&str>,
+    sql: String,
+    work: Work,
+) -> Result<Started, Error> {
     let place = store.queue.place(caller).await?;
     let time_max = store.settings.query_time_max;
     let deadline = Instant::now() + time_max;
@@ -124,6 +131,7 @@ async fn start(store: &Arc<Store>, caller: Option<&str>, work: Work) -> Result<S
     let (batch_sender, batches) = mpsc::channel(BATCHES_AHEAD);
     let (over_sender, over) = oneshot::channel::<()>();
     let (cancel, exceeded) = (Arc::new(Cancel::default()), Failure::default());
+    let registration = Registration::new(store, caller, sql, &cancel);
     let failure = Arc::new(Mutex::new(Some(Error::Internal("the query ended early".to_owned()))));
     let full = spill::until_full(store.file.clone(), store.settings.disk_reserve_bytes);
     let limit = async move {
@@ -139,6 +147,7 @@ async fn start(store: &Arc<Store>, caller: Option<&str>, work: Work) -> Result<S
     let mut output = Output {
         first: Some(first_sender),
         batches: batch_sender,
+        cancel: Arc::clone(&cancel),
         deadline,
         time_max,
         bytes: 0,
@@ -149,7 +158,7 @@ async fn start(store: &Arc<Store>, caller: Option<&str>, work: Work) -> Result<S
     drop(spawn_deep(move || {
         let outcome = work(&mut output, &cancel);
         let outcome = outcome.map_err(|error| exceeded.lock().take().unwrap_or(error));
-        drop((place, over_sender));
+        drop((registration, place, over_sender));
         match output.first.take() {
             Some(first) => drop(first.send(outcome)),
             None => *ending.lock() = outcome.err(),
@@ -161,7 +170,7 @@ async fn start(store: &Arc<Store>, caller: Option<&str>, work: Work) -> Result<S
     Ok((first, batches, failure))
 }
 
-/// Cancels the query when nobody wants its rows any more, or when it reaches a limit.
+/// Cancels the query when nobody wants its rows any more, when it reaches a limit, or on request.
 async fn watch(
     cancel: Arc<Cancel>,
     batches: mpsc::Sender<RecordBatch>,
@@ -173,6 +182,7 @@ async fn watch(
         biased;
         _ = &mut over => return,
         () = batches.closed() => (),
+        () = cancel.requested() => (),
         error = limit => *exceeded.lock() = Some(error),
     }
     drop(batches);
@@ -188,6 +198,7 @@ async fn watch(
 struct Output {
     first: Option<oneshot::Sender<Result<Outcome, Error>>>,
     batches: mpsc::Sender<RecordBatch>,
+    cancel: Arc<Cancel>,
     deadline: Instant,
     time_max: Duration,
     bytes: u64,
@@ -210,9 +221,14 @@ impl Sink for Output {
             let most = self.bytes_max;
             return Err(Error::TooMuch(format!("a result may have {most} bytes; narrow it down")));
         }
-        let sent = tokio::time::timeout_at(self.deadline, self.batches.send(batch));
-        let sent = Handle::current().block_on(sent).map_err(|_| late(self.time_max))?;
-        sent.map_err(|_| Error::Cancelled)
+        let sent = tokio::time::timeout_at(self.deadline, async {
+            tokio::select! {
+                biased;
+                () = self.cancel.requested() => Err(Error::Cancelled),
+                sent = self.batches.send(batch) => sent.map_err(|_| Error::Cancelled),
+            }
+        });
+        Handle::current().block_on(sent).map_err(|_| late(self.time_max))?
     }
 }
 

@@ -174,6 +174,13 @@ impl Warehouse {
         city.database.reader().beside(&self.reader())
     }
 
+    /// The queries that run now, the oldest first.
+    pub fn running_queries(&self) -> Vec<super::RunningQuery> {
+        let mut all = self.store.running.by_id();
+        all.extend(self.analysed().store.running.by_id());
+        all.into_values().collect()
+    }
+
     /// The warehouse behind [`Self::analytics`].
     pub(super) fn analysed(&self) -> &Self {
         self.city().map_or(self, |city| &city.database)

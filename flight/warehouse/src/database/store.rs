@@ -23,6 +23,7 @@ use super::{
     query::{Outcome, Sink, Task},
     queue::Queue,
     results::Results,
+    running::Running,
     scoped::World,
 };
 use crate::Error;
@@ -53,6 +54,7 @@ pub(super) struct Store {
     pub(super) lake_dir: PathBuf,
     pub(super) settings: Settings,
     pub(super) queue: Queue,
+    pub(super) running: Running,
     pub(super) verdicts: Verdicts,
     pub(super) results: Results,
     /// As [`super::Warehouse::recorded_index`].
@@ -87,6 +89,7 @@ impl Store {
             file: opening.file,
             lake_dir: opened.lake_dir,
             queue: Queue::new(&opening.settings),
+            running: Running::default(),
             settings: opening.settings,
             verdicts: Verdicts::default(),
             results: Results::default(),

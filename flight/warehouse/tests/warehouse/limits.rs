@@ -23,6 +23,20 @@ async fn one_caller_leaves_places_for_the_others() {
 }
 
 #[tokio::test]
+async fn a_query_whose_reader_has_stalled_is_listed_and_can_be_cancelled() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = Warehouse::open(&folder.path().join(WAREHOUSE_FILE), settings()).unwrap();
+    let reader = warehouse.reader().for_caller("li");
+    let unread = reader.query("SELECT 'Wang' FROM range(100000000)", Vec::new()).await.unwrap();
+    let [query] = warehouse.running_queries().try_into().unwrap();
+    assert_eq!(query.caller.as_deref(), Some("li"));
+    assert_eq!(query.redacted_sql(), "SELECT ? FROM range(?)");
+    query.cancel();
+    assert!(matches!(unread.collect().await, Err(Error::Cancelled)));
+    assert!(warehouse.running_queries().is_empty());
+}
+
+#[tokio::test]
 async fn a_sort_spills_neither_past_its_limit_nor_into_the_reserve() {
     let small = Settings { memory_bytes_max: 64 << 20, ..settings() };
     for (limits, cause) in [

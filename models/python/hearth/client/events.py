@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
 from hashlib import sha256
+from math import isnan
 from struct import pack
 from time import time as now_s
-from typing import Any, Optional
+from typing import Any, Optional, Union
+from uuid import uuid4
 
 import numpy as np
 
@@ -30,6 +34,21 @@ RECORDED = ("SELECT event_id FROM {sent} SEMI JOIN (SELECT event_id FROM sensor_
 CHECKED_AT_ONCE = 100_000
 
 
+@dataclass(frozen=True)
+class Event:
+    """One occurrence, for `Model.decide`. Its id and time are fixed, so deciding on it again is a retry."""
+
+    id: str
+    key: str
+    time_us: int
+    values: dict[str, float]
+
+    def messages(self) -> list[dict[str, Any]]:
+        """One for each kind."""
+        return [{"source": SOURCE, "event_id": f"{self.id}:{kind}", "device_id": self.key, "kind": kind,
+                 "event_time_us": self.time_us, "value": value} for kind, value in self.values.items()]
+
+
 class Events:
     """The events of an entity type. `events.heat` or `events["heat"]` is a column, to be aggregated in a view."""
 
@@ -38,6 +57,8 @@ class Events:
         self._session, self._prefix, self._key, self._add_keys = session, prefix, key, add_keys
         # The columns of keys and times in the first frame.
         self._key_column, self._time_column = defaults
+        # The columns that `event` has looked up.
+        self._known_fields: dict[str, Field] = {}
 
     def __repr__(self) -> str:
         return f"Events({', '.join(self._fields())})"
@@ -61,6 +82,22 @@ class Events:
     def send(self, frame: Frame, *, time: Optional[Time] = None, key: Optional[str] = None) -> Receipt:
         """Adds live events. Active models score them, and may open cases."""
         return self._append(frame, time, key, is_history=False)
+
+    def event(self, key: Union[str, int], /, *, id: Union[str, int, None] = None,
+              time: Optional[datetime] = None, **fields: Union[float, str, None]) -> Event:
+        """An event of now, or of `time`, with values for some of the columns. It is sent by `Model.decide`.
+
+        To retry from another process, give the same `id` and `time`."""
+        values = {}
+        for name, value in (fields or {OCCURRENCE: 1}).items():
+            field = self._known_fields.get(name) or self._known_fields.setdefault(name, self[name])
+            if value is None or (isinstance(value, float) and isnan(value)):
+                continue
+            if isinstance(value, str) != field.is_category:
+                raise HearthError(f"{name} takes {'texts' if field.is_category else 'numbers'}, not {value!r}")
+            values[field.kind] = float(category_code(value) if isinstance(value, str) else value)
+        time_us = int(now_s() * columns.SECOND_US if time is None else self._session.times({"": [key]}, time)[0])
+        return Event(str(uuid4() if id is None else id), columns.keys(pa.array([key]), "key")[0], time_us, values)
 
     def _kind_name(self, column: str) -> str:
         if self._prefix:

@@ -23,6 +23,7 @@ from ..subscription import Subscription
 from ..table import Table
 from . import columns, monitoring, scores
 from .columns import Frame, Time, pa, pc
+from .events import Event
 from .features import Duration, seconds
 from .monitoring import Backtest, Drift
 from .scores import Entities, Watch
@@ -144,7 +145,16 @@ class Model:
 
     def score_one(self, key: Union[str, int], /, **request: float) -> scores.Prediction:
         """Scores one entity with these request values. It builds no frame, and raises what `score` calls an error."""
-        return scores.predict_one(self._session, self.name, self._version, str(key), request)
+        answer = self._session.call("Scores/Score", model=self.name, version=self._version, entity=str(key),
+                                    request=request)
+        return scores.prediction(self._session, answer)
+
+    def decide(self, event: Event, entity: Union[str, int, None] = None, /, **request: float) -> scores.Prediction:
+        """Stores an event of `Events.event`, and scores its key, or `entity`, as it was right after that event."""
+        answer = self._session.call("Scores/Decide", model=self.name, version=self._version, events=event.messages(),
+                                    entity=None if entity is None else str(entity), request=request)
+        self._session.changed_at = answer.log_index
+        return scores.prediction(self._session, answer)
 
     def explain(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
         """The value and the contribution of each feature, for the rows that `score` would make of the same frame.

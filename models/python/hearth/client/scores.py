@@ -107,9 +107,8 @@ def predict(session: Session, model: str, given: Mapping[str, Sequence[Any]], *,
     return predictions
 
 
-def predict_one(session: Session, model: str, version: Optional[str], key: str,
-                request: Mapping[str, float]) -> Prediction:
-    answer = session.call("Scores/Score", model=model, version=version, entity=key, request=request)
+def prediction(session: Session, answer: Any) -> Prediction:
+    """The answer to a live call for one score."""
     session.counted_at = time.monotonic() + COUNTED_WITHIN_S
     return Prediction(answer.score, answer.band, optional(answer, "coverage"), answer.version,
                       list(answer.missing_features))

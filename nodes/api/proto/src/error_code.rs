@@ -43,6 +43,7 @@ error_codes! {
     ModelNotApplicable = "model_not_applicable", FailedPrecondition, retry: false;
     ModelFailed = "model_failed", Internal, retry: false;
     FeaturesMissing = "features_missing", FailedPrecondition, retry: false;
+    ScoreNotKept = "score_not_kept", FailedPrecondition, retry: false;
     InvalidInput = "invalid_input", InvalidArgument, retry: false;
     InvalidModel = "invalid_model", InvalidArgument, retry: false;
     InvalidView = "invalid_view", InvalidArgument, retry: false;
@@ -111,6 +112,17 @@ pub fn over_size_limit(message: impl Into<String>) -> Status {
     let mut status = Status::resource_exhausted(message);
     status.metadata_mut().insert(crate::FINAL, MetadataValue::from_static("true"));
     status
+}
+
+/// The same error, with a remark behind its message.
+pub fn with_remark(status: &Status, remark: &str) -> Status {
+    let (text, details) = (format!("{}; {remark}", status.message()), status.details().to_vec());
+    Status::with_details_and_metadata(
+        status.code(),
+        text,
+        details.into(),
+        status.metadata().clone(),
+    )
 }
 
 pub fn retry_value(is_retryable: bool) -> MetadataValue<tonic::metadata::Ascii> {

@@ -24,3 +24,5 @@ pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descrip
 
 /// Stands beside an UNAVAILABLE that neither time nor another node changes.
 pub const FINAL: &str = "hearth-final";
+/// A response header of `Scores.Watch`: the position of a wanted entity that is unknown or hidden. It may repeat.
+pub const UNKNOWN_ENTITY_HEADER: &str = "hearth-unknown-entity";

@@ -183,7 +183,7 @@ async fn services(
         ))
         .add_service(BodyBudget::of_reads(
             compressed!(
-                ScoresServer::new(ScoresService::new(models.clone()))
+                ScoresServer::new(ScoresService::new(models.clone(), ingest.clone()))
                     .max_decoding_message_size(bytes)
             ),
             doors,

@@ -6,4 +6,5 @@ mod lake_ask;
 mod local_table;
 pub(crate) mod pack;
 pub(crate) mod report;
+mod running_queries;
 pub(crate) mod sql;

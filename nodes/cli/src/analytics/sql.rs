@@ -25,7 +25,7 @@ const DROPPED_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SqlArgs {
-    #[arg(required_unless_present = "file", conflicts_with = "file")]
+    #[arg(required_unless_present_any = ["file", "running", "cancel"], conflicts_with = "file")]
     query: Option<String>,
     /// Runs the statements of a file in turn, and stops at the first that fails
     #[arg(long, short)]
@@ -36,6 +36,12 @@ pub(crate) struct SqlArgs {
     /// A local CSV, XLSX or Parquet file that the statements read as the table NAME; may be repeated
     #[arg(long = "table", value_name = "NAME=FILE")]
     tables: Vec<LocalTable>,
+    /// Lists your running queries; an operator sees everybody's
+    #[arg(long, conflicts_with_all = ["query", "file", "out", "tables", "cancel"])]
+    running: bool,
+    /// Cancels a query that --running lists
+    #[arg(long, value_name = "ID", conflicts_with_all = ["query", "file", "out", "tables"])]
+    cancel: Option<String>,
     /// How fresh the answer has to be: linearizable (with every write that was acknowledged before), within=2s,
     /// index=N or local
     #[arg(long, env = "HEARTH_READ", default_value = "linearizable")]
@@ -46,6 +52,12 @@ pub(crate) struct SqlArgs {
 
 impl SqlArgs {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
+        if self.running {
+            return super::running_queries::list(&self.remote).await;
+        }
+        if let Some(id) = &self.cancel {
+            return super::running_queries::cancel(&self.remote, id).await;
+        }
         let script = self.file.as_deref().map(super::report::read_list).transpose()?;
         let statements = match &script {
             Some(script) => statements(script.trim_start_matches('\u{feff}')),

@@ -48,6 +48,10 @@ pub(crate) async fn run(args: WatchArgs, remote: &Remote) -> anyhow::Result<()> 
         explain: true,
     };
     let mut subscriber = Subscriber::open(&remote.client()?, request).await?;
+    let wanted = &subscriber.subscription().entities;
+    for key in subscriber.unknown_entities().iter().filter_map(|at| wanted.get(*at)) {
+        eprintln!("warning: there is no entity {key:?} yet that you may see: check the key");
+    }
     for _ in 0..args.count.unwrap_or(u64::MAX) {
         let score = subscriber.next_reporting(warn_of_break).await?;
         let text = if remote.format == Format::Json {

@@ -75,7 +75,9 @@ pub(super) fn of(command: &Command) -> Treatment {
             | CityStep::RecordPublication { .. }
             | CityStep::RecordProblem { .. } => Upkeep,
         },
-        C::IngestEvents { .. } | C::IngestSamples { .. } => Undone("events"),
+        C::IngestEvents { .. } | C::IngestSamples { .. } | C::IngestAndCapture { .. } => {
+            Undone("events")
+        }
         C::UpsertRows { .. } | C::LoadRows { .. } | C::TellRows { .. } => ROWS,
         C::StepImport(step) => match **step {
             ImportStep::Begin { .. }

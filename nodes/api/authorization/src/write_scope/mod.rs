@@ -129,6 +129,7 @@ impl<'a> Scope<'a> {
             // Calls send events in encoded form, and check each with `covers_device`.
             Command::IngestEvents { .. }
             | Command::IngestSamples { .. }
+            | Command::IngestAndCapture { .. }
             | Command::SetRules(_)
             | Command::RegisterModel(_)
             | Command::ChangeModel(_)

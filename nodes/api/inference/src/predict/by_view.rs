@@ -82,6 +82,7 @@ impl Mapping {
             overrides: self.overrides(row).map_err(ServingError::Invalid)?,
             request: self.request_values(row).map_err(ServingError::Invalid)?,
             is_key_optional: self.key_is_optional,
+            captured: None,
         })
     }
 

@@ -61,8 +61,28 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
     }
 }
 
+/// What a call for one score asks for beside it.
+#[derive(Clone, Copy)]
+pub(super) struct Wanted {
+    pub explanation: bool,
+    pub readings: bool,
+}
+
+/// The response to a call for one score. It fails if an explanation is wanted and the model has none.
+pub(super) fn answer(
+    scored: &Scored,
+    loaded: &Loaded,
+    wanted: Wanted,
+) -> Result<ScoreResponse, tonic::Status> {
+    if let Some(reason) = scored.unexplained.as_ref().filter(|_| wanted.explanation) {
+        return Err(tonic::Status::failed_precondition(reason.clone()));
+    }
+    let readings = if wanted.readings { readings(scored) } else { Vec::new() };
+    Ok(ScoreResponse { readings, ..message(scored, loaded) })
+}
+
 /// Each value of the row with where it came from.
-pub(crate) fn readings(scored: &Scored) -> Vec<FeatureReading> {
+fn readings(scored: &Scored) -> Vec<FeatureReading> {
     let vector = &scored.row.vector;
     let reading = |(at, name): (usize, &String)| FeatureReading {
         feature: name.clone(),

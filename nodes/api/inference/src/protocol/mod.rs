@@ -2,6 +2,7 @@
 
 mod ask;
 mod classification;
+mod decide;
 pub mod describe;
 mod explained;
 mod infer;

@@ -1,6 +1,6 @@
 //! Scores by entity, and the decisions made from them.
 
-use super::message::{message, readings};
+use super::message::{Wanted, answer, message};
 use crate::errors::from_serving;
 use crate::ledger::decisions;
 use crate::ledger::decisions::{Asked, caller_of, find, score_message};
@@ -15,14 +15,16 @@ use authorization::deadline;
 use authorization::reading::reach;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 use handlers::error_codes::CodedError;
+use ingest_api::IngestApi;
 use models::Priority;
 use proto::ErrorCode;
 use proto::hearth::scores_server::Scores;
 use proto::hearth::{
-    Decision, GetDecisionRequest, LedgerHead, LedgerHeadRequest, LedgerPart, ModelWatch,
-    ObservedOutcome, PredictRequest, PredictResponse, ReadLedgerRequest, RecordOutcomeRequest,
-    RecordOutcomesRequest, RecordOutcomesResponse, RecordReviewRequest, ReplayResponse,
-    ScoreManyRequest, ScoreRequest, ScoreResponse, ScoreUpdate, WatchRequest, WatchScoresRequest,
+    DecideRequest, Decision, GetDecisionRequest, LedgerHead, LedgerHeadRequest, LedgerPart,
+    ModelWatch, ObservedOutcome, PredictRequest, PredictResponse, ReadLedgerRequest,
+    RecordOutcomeRequest, RecordOutcomesRequest, RecordOutcomesResponse, RecordReviewRequest,
+    ReplayResponse, ScoreManyRequest, ScoreRequest, ScoreResponse, ScoreUpdate, WatchRequest,
+    WatchScoresRequest,
 };
 use raft::ReadLevel;
 use serving::admission::Permit;
@@ -43,11 +45,12 @@ const ENTITIES_PER_TURN: usize = 64;
 #[derive(Clone, Debug)]
 pub struct ScoresService {
     inference: Arc<Inference>,
+    ingest: Arc<IngestApi>,
 }
 
 impl ScoresService {
-    pub fn new(inference: Arc<Inference>) -> Self {
-        Self { inference }
+    pub fn new(inference: Arc<Inference>, ingest: Arc<IngestApi>) -> Self {
+        Self { inference, ingest }
     }
 
     /// A score or an error for each entity, with the version that gave the score.
@@ -139,13 +142,8 @@ impl Scores for ScoresService {
         let result = self.run(route, &keys, &request.request, traffic, explain).pop();
         let (loaded, scored) =
             result.ok_or_else(|| Status::internal("the call has no result"))??;
-        if let Some(reason) = scored.unexplained.as_ref().filter(|_| request.explain) {
-            return Err(Status::failed_precondition(reason.clone()));
-        }
-        let mut response = message(&scored, &loaded);
-        if request.readings {
-            response.readings = readings(&scored);
-        }
+        let wanted = Wanted { explanation: request.explain, readings: request.readings };
+        let mut response = answer(&scored, &loaded, wanted)?;
         if request.record {
             let asked = Asked { caller, purpose: request.purpose, reviewer: request.reviewer };
             let record = scored.to_record(&loaded);
@@ -155,6 +153,13 @@ impl Scores for ScoresService {
         Ok(Response::new(response))
     }
 
+    async fn decide(
+        &self,
+        request: Request<DecideRequest>,
+    ) -> Result<Response<ScoreResponse>, Status> {
+        super::decide::decide(&self.inference, &self.ingest, request).await.map(Response::new)
+    }
+
     type WatchStream = BoxStream<'static, Result<ScoreUpdate, Status>>;
 
     async fn watch(
@@ -162,11 +167,15 @@ impl Scores for ScoresService {
         request: Request<WatchScoresRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
+        let unknown = crate::subscription::unknown_entities(&self.inference, request.get_ref());
         let (from, pages) =
             crate::subscription::subscribe(&self.inference, request.into_inner()).await?;
         let scores = pages.map_ok(|page| futures::stream::iter(page).map(Ok)).try_flatten();
         let mut response = Response::new(scores.boxed());
         response.metadata_mut().insert("hearth-from-log-index", from.into());
+        for position in unknown {
+            response.metadata_mut().append(proto::UNKNOWN_ENTITY_HEADER, position.into());
+        }
         let history = self.inference.replica.raft().restores().history();
         response.metadata_mut().insert(warehouse::HISTORY_HEADER, history.into());
         Ok(response)

@@ -1,6 +1,8 @@
 //! Which scores a subscriber has asked for.
 
 use crate::Inference;
+use authorization::caller::current;
+use features::FeatureRows;
 use proto::ErrorCode;
 use proto::hearth::{ScoreReason, ScoreUpdate, WatchScoresRequest};
 use schema::Cells;
@@ -9,6 +11,9 @@ use schema::regions::{Hierarchy, region_prefix};
 use schema::table::Cell;
 use std::collections::BTreeSet;
 use tonic::Status;
+
+/// So many keys of a subscription are looked up when it opens.
+const ENTITIES_CHECKED: usize = 100;
 
 pub(super) struct Filter {
     pub model: String,
@@ -77,6 +82,28 @@ impl Filter {
             && regions.contains(&self.region, &score.region)
             && (self.bands.is_empty() || self.bands.contains(&score.band))
     }
+}
+
+/// The positions of the first keys that no model of the subscription knows, or that the caller may not see. They are
+/// no error, since a key may be new, but often a typing error.
+pub(crate) fn unknown_entities(inference: &Inference, request: &WatchScoresRequest) -> Vec<usize> {
+    let (caller, mut versions) = (current(), inference.serving.models.all_loaded());
+    versions.retain(|version| request.model.is_empty() || version.name() == request.model);
+    let views: Vec<_> = versions.iter().filter_map(|version| version.view()).collect();
+    if views.is_empty() {
+        return Vec::new();
+    }
+    let is_known = |key: &str| {
+        let state = inference.replica.machine().read();
+        views.iter().any(|view| {
+            let (kind, row) = (view.entity(), &mut FeatureRows::default());
+            let region = state.entities().place(kind, key).region.unwrap_or_default();
+            (kind.is_public() || caller.area.prefixes().is_none() || caller.sees_region(region))
+                && state.features().read_into(view, key, state.clock_us(), state.rows(), row)
+        })
+    };
+    let checked = request.entities.iter().take(ENTITIES_CHECKED).enumerate();
+    checked.filter(|(_, key)| !is_known(key)).map(|(at, _)| at).collect()
 }
 
 pub(super) fn check_model(inference: &Inference, model: &str) -> Result<(), Status> {

@@ -10,6 +10,7 @@ use access::{Caller, Right};
 use authorization::caller::current;
 use authorization::reading::APPLY_WITHIN;
 use authorization::status::from_raft;
+pub(crate) use filter::unknown_entities;
 use filter::{Filter, update_of};
 use futures::stream;
 use futures::stream::{BoxStream, StreamExt as _};

@@ -150,6 +150,40 @@ async fn append_owned(
     admit(api, (begun, String::new()), checked, door).await?.commit(api, parent).await
 }
 
+/// Stores the events of one occurrence and captures a row of features right after them. Returns the log index.
+///
+/// If one of them is rejected, or `capture` is an error, only the alarms among them are stored.
+pub async fn append_and_capture(
+    api: &IngestApi,
+    events: &[proto::hearth::Event],
+    capture: Result<scores::Capture, Status>,
+    headers: &HeaderMap,
+) -> Result<u64, Status> {
+    let begun = Instant::now();
+    let mut checked = check(events.iter().map(EventRef::from).collect(), api, Door::Grpc);
+    let capture = capture.and_then(|capture| match checked.rejected.first() {
+        Some(Rejection { position, reason }) => {
+            Err(ErrorCode::InvalidEvent.status(format!("event {position}: {reason}")))
+        }
+        None => Ok(Box::new(capture)),
+    });
+    let capture = match capture {
+        Ok(capture) => capture,
+        Err(refusal) => {
+            report(api, checked.unreadable).await?;
+            let alarms = Alarms::new(api);
+            let events = events.iter().map(|it| EventRef::from(it).to_event());
+            let events = events.filter(|it| alarms.rescue(it.clone(), 0).is_some());
+            let events = events.take(api.limits.events_per_request).collect();
+            return Err(Box::pin(refuse_but_alarms(api, events, Door::Grpc, refusal)).await);
+        }
+    };
+    checked.command =
+        checked.command.map(|events| Command::IngestAndCapture { events, capture }.encode());
+    let admitted = admit(api, (begun, String::new()), checked, Door::Grpc).await?;
+    Ok(admitted.commit(api, trace_parent(headers)).await?.log_index)
+}
+
 /// Takes the alarms of a request that is refused, and returns the refusal.
 pub(super) async fn refuse_but_alarms(
     api: &IngestApi,
@@ -162,11 +196,7 @@ pub(super) async fn refuse_but_alarms(
     }
     match append_owned(api, alarms, door, None).await {
         Ok(answer) if answer.accepted + answer.duplicates == 0 => refusal,
-        Ok(_) => {
-            let text = format!("{}; only its alarms were taken", refusal.message());
-            let (details, metadata) = (refusal.details().to_vec(), refusal.metadata().clone());
-            Status::with_details_and_metadata(refusal.code(), text, details.into(), metadata)
-        }
+        Ok(_) => proto::error_code::with_remark(&refusal, "only its alarms were taken"),
         Err(status) => status,
     }
 }

@@ -5,4 +5,5 @@ mod channels;
 pub mod health;
 mod keys;
 pub(crate) mod lake;
+mod queries;
 pub mod service;

@@ -117,6 +117,8 @@ impl Cluster for ClusterService {
     handlers::forward! {
         cluster(api, request);
         status => Ok(status(api)),
+        list_queries => Ok(super::queries::list(api)),
+        cancel_query => Ok(super::queries::cancel(api, &request.id)),
         list_keys => keys::list(api, request.with_needs).await,
         set_channel after Linearizable => super::channels::set(api, request).await,
         get_protection after Linearizable => Ok(crate::protection::get(api)),

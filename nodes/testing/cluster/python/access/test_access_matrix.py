@@ -20,9 +20,9 @@ from sign_in_methods import provider, secure  # noqa: F401
 
 pytestmark = pytest.mark.always
 
-# These change only the caller's own session, receipt or saved queries. Emergency access is meant for other regions.
+# These change only the caller's own session, receipt or queries. Emergency access is meant for other regions.
 OWN = re.compile(r"sign-in|sign-out|SignIn|Handshake|DoAction|DoPut (query|statement)|DoExchange|BreakGlass|totp_enrol"
-                 r"|BeginLoad|SavePage|Schedule$")
+                 r"|BeginLoad|SavePage|Schedule$|CancelQuery")
 # Free calls whose rights the state machine checks.
 STEPS = {"StepAccount set": "administer", "IssueToken": "administer", "BreakGlass": "break_glass",
          "IssueJoinLine": "operate"}
@@ -247,6 +247,8 @@ class Matrix:
             # The sample identity is that of staff, which only these rights may change.
             if cell.sample.call.endswith("/SetIdentity"):
                 is_exempt = not cell.caller.rights & {"set_duty", "run_feeds", "person_rights"}
+            if cell.sample.call.endswith("/Decide"):
+                is_exempt = "send_events" not in cell.caller.rights
             is_allowed = is_allowed and (ROLES[cell.caller.role].get("free_sql") or "Pack" not in cell.sample.call)
             if cell.is_write and is_allowed and cell.is_refused and not is_exempt:
                 yield cell, "refused"

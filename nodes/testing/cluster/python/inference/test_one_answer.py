@@ -108,6 +108,9 @@ def ways(h, rpc, name, folder):
         "ModelInfer": grpc, "HTTP": http, "file": file,
         "Score": lambda key, amount: own("Score", entity=str(key), request={"amount": amount}),
         "ScoreMany": lambda key, amount: own("ScoreMany", entities=[str(key)], request={"amount": amount}),
+        "Decide": lambda key, amount: own("Decide", request={"amount": amount}, events=[
+            {"source": "till", "event_id": str(time.time_ns()), "device_id": str(key), "kind": "heartbeat",
+             "event_time_us": time.time_ns() // 1000}]),
         "Predict": lambda key, amount: own("Predict", columns=["card_id", "amount"],
                                            rows=[{"cells": [str(key), str(amount)]}]),
         "SQL": lambda key, amount: first(h.sql(

@@ -111,6 +111,8 @@ def test_no_reason_calls_a_man_female(secure):
         "性别：男 / sex: male", "独居：否 / lives alone: no", "残疾等级：二级 / disability: severe",
         "未测量：使用助行器 / not measured: walks with an aid"]
     assert "mainly sex: male;" in secure.done("model", "watch", "frail", "--from-log-index", 1, "--count", 1)
+    warned = secure.run("model", "watch", "frail", "--entity", "living", "--entity", "lving", "--count", 0).stderr
+    assert warned == 'warning: there is no entity "lving" yet that you may see: check the key\n'
     assert "sex: male, lives alone: no," in secure.done("portrait", "living", "--as", "text", "--language", "en")
     assert "性别：男，独居：否，" in secure.done("portrait", "living", "--as", "text", "--language", "zh")
 

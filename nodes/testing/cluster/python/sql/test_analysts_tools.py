@@ -1,6 +1,8 @@
 """Whole lists in one call, filters and caches that change no answer, and files in and out of `hearth sql`."""
 
 import csv
+import json
+from concurrent.futures import ThreadPoolExecutor
 from datetime import date, datetime
 
 import numpy as np
@@ -206,3 +208,23 @@ def test_date_bin_as_grafana_writes_it(owner, west):
              FROM (SELECT TIMESTAMP '2026-02-11 17:20:30' AS ts)"""
     expected = ["2026-02-11 17:15:00", "2026-02-11 16:00:00", "2026-01-15 00:00:00", "2026-02-11 17:00:00"]
     assert [list(ask(api, sql)[0].values()) for api in (owner, west)] == [expected] * 2
+
+
+def test_a_running_query_is_listed_and_cancelled_by_its_account_or_an_operator(owner, west):
+    secure, slow = owner.secure, "SELECT count(*) FROM range(100000000000) WHERE md5(range::VARCHAR) = 'Wang'"
+    operator, other = owner.account("operator", "operator"), owner.account("other", "analyst")
+
+    def running(api):
+        listed = json.loads(secure.done("sql", "--running", "--format", "json", login=api.login))
+        return [query for query in listed if query["account"] == "west"]
+
+    redacted = "SELECT count(*) FROM range(?) WHERE md5(range::VARCHAR) = ?"
+    for canceller, text in [(west, redacted), (operator, "(hidden)")]:
+        with ThreadPoolExecutor(1) as pool:
+            asked = pool.submit(secure.run, "sql", slow, login=west.login)
+            [query] = until(lambda api=canceller: running(api), "the query runs")
+            assert query["sql"] == text and running(other) == []
+            assert "that you may cancel" in secure.run("sql", "--cancel", query["id"], login=other.login).stderr
+            secure.done("sql", "--cancel", query["id"], login=canceller.login)
+            assert "the query was cancelled" in asked.result().stderr
+        assert running(owner) == []

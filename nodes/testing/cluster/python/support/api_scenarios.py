@@ -202,6 +202,8 @@ def models_and_scores(api, colleague):
     assert api("Models/Backtest", name=MODEL, version=VERSION, days=1)[-1].result.versions[0].rows_scored
     scored = api("Scores/Score", model=MODEL, entity="r00", record=True, purpose="visit")
     assert api("Scores/ScoreMany", model=MODEL, entities=["r00"])[0].score == scored.score
+    beat = {**sos("d00"), "kind": "heartbeat"}
+    assert api("Scores/Decide", model=MODEL, entity="r00", events=[beat]).score == pytest.approx(scored.score)
     predicted = api("Scores/Predict", model=MODEL, columns=["resident_key"], rows=[{"cells": ["r00"]}])
     assert predicted.predictions[0].score == pytest.approx(scored.score)
     assert api("Scores/Watch", from_log_index=1)[0].model == MODEL
@@ -401,6 +403,8 @@ def operations(api, _):
     api("Cluster/ReleaseNotices", actor="owner")
     until(lambda: api("Cluster/ListBackups").backups, "the backup is listed", 30)
     assert [(key.number, key.is_current) for key in api("Cluster/ListKeys").data_keys] == [(1, True)]
+    assert not any(query.account for query in api("Cluster/ListQueries").queries)
+    assert not api("Cluster/CancelQuery", id="1-0").queries
     assert api("Cluster/ListChannels").notices_go == "nowhere"
     assert "notices go nowhere" in [finding.summary for finding in api("Cluster/Diagnose").findings]
     with pytest.raises(grpc.RpcError, match="no channel"):
