@@ -131,7 +131,7 @@ impl State {
             // What fires joins the case of the same hazard; what is over ends only its own kind's.
             let joins = matches!(verdict.what, What::Fire { .. } | What::Again { .. });
             let open = if joins {
-                self.open_case(&verdict.alert, place)
+                self.case_to_join(&verdict, place)
             } else {
                 let open = self.cases.alerts.open_at(&verdict.alert, place);
                 open.filter(|open| !self.has_firing_body(open)).map(|open| open.alert_id.clone())
@@ -155,19 +155,7 @@ impl State {
                         self.fire(at, returned, filing, None);
                         continue;
                     }
-                    let devices = self.device_names(&[device]);
-                    let known = self.cases.alerts.get(&open);
-                    let severity = known.map_or(Severity::Minor, |it| it.severity);
-                    let hazard = Hazard { kind: &verdict.alert, severity, level: 1 };
-                    self.write_cases(|cases| {
-                        cases.speak_up(at, &open, hazard, &devices);
-                        let known = cases.alerts.get(&open);
-                        if known.is_some_and(|open| open.evidence.contains(&id)) {
-                            cases.set_condition(at, &open, Condition::Firing);
-                        } else {
-                            cases.seen_again(at, &open, &id);
-                        }
-                    });
+                    self.add_reading(at, &open, &verdict.alert, &id, device);
                 }
                 (What::Again { id, rule, .. }, None) => {
                     if let Spot::Place(place) = verdict.spot
@@ -195,6 +183,24 @@ impl State {
         }
     }
 
+    /// One more reading of a danger that goes on.
+    fn add_reading(&mut self, at: At, open: &str, kind: &str, event_id: &str, device: u32) {
+        let devices = self.device_names(&[device]);
+        let known = self.cases.alerts.get(open);
+        let severity = known.map_or(Severity::Minor, |it| it.severity);
+        let hazard = Hazard { kind, severity, level: 1 };
+        self.write_cases(|cases| {
+            cases.speak_up(at, open, hazard, &devices);
+            let known = cases.alerts.get(open);
+            if known.is_some_and(|open| open.evidence.iter().any(|it| it == event_id)) {
+                cases.set_condition(at, open, Condition::Firing);
+            } else {
+                cases.seen_again(at, open, event_id);
+            }
+            cases::note_device(cases, at, open, &devices);
+        });
+    }
+
     pub(crate) fn filing_of(&self, verdict: &Verdict) -> Filing {
         match verdict.spot {
             Spot::Place(place) if place.as_body().is_some() => {
@@ -214,6 +220,22 @@ impl State {
     /// The id of the open case that a hazard of this kind at this place belongs to.
     pub(crate) fn open_case(&mut self, kind: &str, place: &str) -> Option<String> {
         self.write_cases(|cases| cases.open_case(kind, place).map(|open| open.alert_id.clone()))
+    }
+
+    /// A danger that goes on follows its case into a merge. A new one, as every press of a button is, stays at home.
+    fn case_to_join(&mut self, verdict: &Verdict, place: &str) -> Option<String> {
+        let is_press = |kind| matches!(kind, Some(Kind::Sos | Kind::Help | Kind::Fall));
+        let severity = match verdict.what {
+            What::Fire { severity, .. } => Some(severity),
+            What::Again { rule, .. } => {
+                let judge = self.monitor.conditions.plan().judge(rule);
+                judge.filter(|it| it.parts.iter().any(|it| is_press(it.kind))).map(|it| it.severity)
+            }
+            _ => None,
+        };
+        let Some(severity) = severity else { return self.open_case(&verdict.alert, place) };
+        let hazard = Hazard { kind: &verdict.alert, severity, level: 1 };
+        self.write_cases(|it| it.open_case_for_new(hazard, place).map(|it| it.alert_id.clone()))
     }
 
     /// The work on a case is done, and what came since then would have raised it by itself.

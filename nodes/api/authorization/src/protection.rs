@@ -70,17 +70,7 @@ impl Reviewed {
     }
 
     fn require_consent(&self) -> Result<(), Status> {
-        if !self.must_ask() {
-            return Ok(());
-        }
-        let all = self.uncovered();
-        let mut named: Vec<String> =
-            all.iter().take(NAMED_MAX).map(|it| format!("{:.120}", it.summary)).collect();
-        named.extend((all.len() > NAMED_MAX).then(|| format!("{} more", all.len() - NAMED_MAX)));
-        Err(ErrorCode::WouldUncover.status(format!(
-            "nothing was changed, because this would leave dangers uncovered ({}): to accept that, set accept_uncovered, or for a load or unload send the header {ACCEPT_HEADER}: true",
-            named.join("; ")
-        )))
+        if self.must_ask() { Err(would_uncover(&self.uncovered())) } else { Ok(()) }
     }
 
     /// Returns when this node has applied the command.
@@ -106,6 +96,17 @@ impl Reviewed {
     }
 }
 
+/// The refusal of a change that nobody has said yes to.
+pub fn would_uncover(all: &[Uncovered]) -> Status {
+    let mut named: Vec<String> =
+        all.iter().take(NAMED_MAX).map(|it| format!("{:.120}", it.summary)).collect();
+    named.extend((all.len() > NAMED_MAX).then(|| format!("{} more", all.len() - NAMED_MAX)));
+    ErrorCode::WouldUncover.status(format!(
+        "nothing was changed, because this would leave dangers uncovered ({}): to accept that, set accept_uncovered, or for a load or unload send the header {ACCEPT_HEADER}: true",
+        named.join("; ")
+    ))
+}
+
 /// One message for each danger, means and acknowledgement.
 pub fn describe(missing: &Remembered) -> Vec<Uncovered> {
     let mut groups: BTreeMap<_, Vec<&Cover>> = BTreeMap::new();
@@ -124,7 +125,7 @@ pub fn describe(missing: &Remembered) -> Vec<Uncovered> {
             Means::Model => format!("{danger}: no model opens a case in place of {list}"),
             Means::Source => format!("{danger}: nothing of it arrives from source {list}"),
             Means::Device => {
-                format!("{danger}: {list} of its devices are removed or lose their place")
+                format!("{danger}: {list} of its devices are removed, or lose their place or kind")
             }
             Means::Channel if lost.is_empty() => format!("{danger}: no channel reaches everybody"),
             Means::Channel => format!("{danger}: no channel reaches {list}"),

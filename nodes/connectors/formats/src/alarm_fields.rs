@@ -1,6 +1,6 @@
 //! Finds the fields of a message that may report an alarm, whatever its mapping says.
 
-use super::alarm_words::{Name, danger_of, is_on, is_quiet, is_sounding};
+use super::alarm_words::{Name, danger_of, is_on, is_quiet, is_sounding, may_report_alarm};
 use schema::{Event, Kind};
 use serde_json::{Map, Value};
 
@@ -63,6 +63,7 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn visit(&mut self, value: &'a Value, name: Name, named_by: Option<&'a Value>) {
+        let is_type = self.path.ends_with("ype");
         let mut add = |word: &'a str, sign: Option<Sign>, danger: Option<Kind>| {
             let field =
                 |sign| AlarmField { path: self.path.clone(), value, word, named_by, danger, sign };
@@ -75,11 +76,18 @@ impl<'a> Search<'a> {
                     self.enter(&at.to_string(), element, name, named_by);
                 }
             }
+            // JSON inside a text.
+            Value::String(text) if text.starts_with('{') && !name.is_alarm() => {
+                add("", may_report_alarm(text).then_some(Sign::Named), Name::of(text).danger);
+            }
             Value::String(text) if name.is_neutral() && !name.is_measure => {
                 // `smoke` and `gas` may be the type of a device.
                 let said = Name::of(text);
-                let happens =
-                    said.says_alarm || matches!(said.danger, Some(Kind::Sos | Kind::Fall));
+                let is_fire =
+                    !is_type && (text.contains("火警") || text.eq_ignore_ascii_case("fire"));
+                let happens = said.says_alarm
+                    || is_fire
+                    || matches!(said.danger, Some(Kind::Sos | Kind::Fall));
                 add(text, (happens && is_sounding(text)).then_some(Sign::Named), said.danger);
             }
             _ if !name.is_alarm() => {}
@@ -91,7 +99,7 @@ impl<'a> Search<'a> {
             }
             Value::String(text) => {
                 for word in text.split(',').map(str::trim) {
-                    add(word, of_word(name, word), name.danger);
+                    add(word, of_word(name, word), name.danger.or(Name::of(word).danger));
                 }
             }
             Value::Null => {}

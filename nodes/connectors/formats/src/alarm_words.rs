@@ -48,11 +48,12 @@ const MEASURE: &[&str] = &["value", "level", "density", "concentration", "ppm", 
 const NEUTRAL: &[&str] = &[
     "state", "status", "sensor", "detector", "detect", "detected", "triggered", "active", "flag", "is", "type",
     "event", "events", "action", "identifier", "cmd", "code", "key", "button", "pressed", "down", "water", "carbon",
+    "msg", "message",
 ];
 /// Values that say yes in any field.
 const YES: &[&str] = &["true", "on", "yes", "1"];
 /// Values that say that an alarm is on, whichever way round the field's yes and no are.
-const SOUNDING: &[&str] = &["triggered", "detected", "active", "pressed"];
+const SOUNDING: &[&str] = &["triggered", "detected", "active", "pressed", "泄漏", "泄露"];
 #[rustfmt::skip]
 const QUIET: &[&str] = &[
     "false", "off", "no", "not", "none", "null", "normal", "ok", "safe", "dry", "idle", "clear", "cleared", "stop",
@@ -111,7 +112,8 @@ impl Name {
 /// Whether a value says by itself that an alarm is on, as `alarm`, `fire` and `triggered` do.
 pub(super) fn is_sounding(value: &str) -> bool {
     let name = Name::of(value);
-    is_in(value, SOUNDING) || (name.is_alarm() && !name.has_other_words && !is_quiet(value))
+    (is_in(value, SOUNDING) && !says_off(value))
+        || (name.is_alarm() && !name.has_other_words && !is_quiet(value))
 }
 
 pub(super) fn is_on(value: &str) -> bool {
@@ -184,6 +186,13 @@ pub fn names_alarm(name: &str) -> bool {
 /// Whether a value says that an alarm is off, as `no_alarm` and 未报警 do.
 pub(super) fn says_off(value: &str) -> bool {
     is_denial(value) || is_quiet(value) || is_in(value, &["released", "standby", "未"])
+}
+
+/// Whether a text begins with a number above 0, as `45%` does.
+pub fn has_level(text: &str) -> bool {
+    let number =
+        text.trim_start_matches(['>', ' ']).split(|it: char| !it.is_ascii_digit() && it != '.');
+    number.take(1).any(|it| it.parse::<f64>().is_ok_and(|level| level > 0.0))
 }
 
 /// Whether a message may report an alarm. In JSON, a field such as `"smoke": false` does not.

@@ -1,7 +1,7 @@
 //! An alarm that a mapping does not read, or cannot, becomes a fault of its device.
 
 use super::alarm_fields::{self, AlarmField};
-use super::alarm_words::Name;
+use super::alarm_words::{Name, has_level};
 use super::block::{Block, Outcome, Refusal, Spot};
 use super::each::for_each_row;
 use super::event_id::{content_id, minute};
@@ -21,6 +21,8 @@ struct Coverage {
     read: HashSet<(*const Value, String)>,
     /// The device and the field of each alarm whose value cannot be read.
     unreadable: Vec<(Option<String>, String)>,
+    /// The devices of which such a value is a level with its unit, such as `45%`.
+    with_levels: HashSet<String>,
 }
 
 impl Coverage {
@@ -40,6 +42,8 @@ impl Coverage {
                 }
                 if let Some(pointer) = block.unreadable_alarm(row, spot) {
                     let word = row.pointer(pointer).unwrap_or_default();
+                    let is_level = has_level(&word) && word.parse::<f64>().is_err();
+                    coverage.with_levels.extend(block.device(row).filter(|_| is_level));
                     coverage.unreadable.push((block.device(row), describe(pointer, &word, spot)));
                 }
             });
@@ -78,7 +82,7 @@ pub(super) fn faults(
         events.map(|it| ((&it.device_id, &it.kind, it.value > 0.0), it)).collect();
     // Beside good events, nothing else would report a field whose device is not known.
     let unknown = events.values().next().map(|it| format!("unknown@{}", it.source));
-    let mut urgent = HashSet::new();
+    let mut urgent = coverage.with_levels.clone();
     let unread = fields.iter().filter_map(|field| {
         let device = device_at(blocks, row, &field.path);
         let mut own =

@@ -5,7 +5,7 @@ import { Store } from "../store";
 import { rpc, type Api, type Input, type Output } from "./client";
 
 type Change = "Rules/Push" | "Models/Change" | "Sources/Set" | "Sources/Remove" | "Cluster/SetChannel" | "Imports/Undo"
-  | "People/UndoCorrection";
+  | "People/UndoCorrection" | "Feeds/SetDevice";
 
 /** The change that waits for an answer. */
 export const question = new Store<{ uncovered: Api["Uncovered"][]; answer: (isAccepted: boolean) => void } | undefined>(undefined);

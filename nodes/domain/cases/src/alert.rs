@@ -20,7 +20,7 @@ pub(crate) const HISTORY_MAX: usize = 64;
 /// People remembered as told of one alert.
 const TOLD_MAX: usize = 64;
 /// Devices named by an alert.
-const DEVICES_MAX: usize = 16;
+pub(crate) const DEVICES_MAX: usize = 16;
 /// Action ids remembered with an alert.
 const ACTION_IDS_MAX: usize = 64;
 /// Closed alerts that stay in memory; older ones are in the warehouse.

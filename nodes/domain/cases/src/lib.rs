@@ -74,7 +74,7 @@ pub use handover::{Handover, Handovers, release_case};
 pub use kinds::unknown_kinds;
 pub use linkage::{Band, Delivering, Linkage, LinkageError, Policy, StepDeadlines};
 pub use moment::{Minute, Moment};
-pub use new_alarm::note_new_alarm;
+pub use new_alarm::{note_device, note_new_alarm};
 pub use notices::{Delivery, Routing};
 pub use outbox::{Notice, NoticeState, Outbox, WAITING_MAX};
 pub use outcomes::outcome_code;

@@ -3,6 +3,7 @@
 use super::graver::Audience;
 use super::notices::Telling;
 use crate::alert::EVIDENCE_MAX;
+use crate::new_alarm::{note_while_ringing, ring_again};
 use crate::raise::{Actor, Hazard, MACHINE, RULES, Raise};
 use crate::{Alert, Category, CheckInResult, Told, Transition, Work, Writer};
 use schema::{At, Condition, Refusal};
@@ -33,6 +34,18 @@ impl Writer<'_> {
         };
         let open = merged.find(|into| into.is_open()).filter(is_told);
         open.or_else(|| self.open_of_hazard(kind, place))
+    }
+
+    /// The same for a danger that begins anew. A case of another home that its last one was merged into would send
+    /// help to the wrong door.
+    pub fn open_case_for_new(&self, hazard: Hazard<'_>, place: &str) -> Option<&Alert> {
+        let open = self.open_case(hazard.kind, place)?;
+        let is_elsewhere = ![open.subject(), open.place()].contains(&place)
+            && self.homes().dwelling_of_resident(place) != Some(open.place());
+        if is_elsewhere && !self.old_rules.accepts_stale_steps && self.is_hazard(hazard, true) {
+            return self.open_of_hazard(hazard.kind, place);
+        }
+        Some(open)
     }
 
     /// The case that a closed one was merged into. Once that was closed and is open again it is about what
@@ -83,16 +96,21 @@ impl Writer<'_> {
             merged: "",
             told: &[],
         };
-        if alert.is_renewed_by(raise) && self.is_hazard(addition.hazard, raise.model == RULES) {
+        let has_spread = !self.old_rules.accepts_stale_steps
+            && raise.model == RULES
+            && alert.lacks_any(&raise.devices);
+        if (has_spread || alert.is_renewed_by(raise))
+            && self.is_hazard(addition.hazard, raise.model == RULES)
+        {
             // Of another kind of hazard people hear below.
             let notifies = raise.kind == alert.kind || raise.severity >= alert.severity;
-            crate::new_alarm::ring_again(
-                self,
-                at,
-                &mut alert,
-                (&raise.kind, raise.event_us),
-                notifies,
-            );
+            let Raise { kind, event_us, .. } = raise;
+            // A graver hazard gets a line of its own below.
+            if !ring_again(self, at, &mut alert, (kind, *event_us), notifies)
+                && raise.severity >= alert.severity
+            {
+                note_while_ringing(self, at, &mut alert, kind, *event_us);
+            }
         }
         alert.condition = Condition::Firing;
         let is_news = alert.kind != raise.kind && alert.evidence.len() < EVIDENCE_MAX;

@@ -127,7 +127,7 @@ impl Writer<'_> {
         let place = if raise.dwelling.is_empty() { &raise.resident } else { &raise.dwelling };
         let hazard = Hazard { kind: &raise.kind, severity: raise.severity, level: raise.level };
         let silence = self.silence_over((hazard, raise.model == RULES), place, &raise.devices);
-        if let Some(open) = self.open_case(&raise.kind, raise.subject()) {
+        if let Some(open) = self.open_case_for_new(hazard, raise.subject()) {
             let id = open.alert_id.clone();
             if open.done_us().is_some() {
                 let open = open.clone();

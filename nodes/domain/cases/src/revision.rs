@@ -46,6 +46,11 @@ impl Change {
     }
 }
 
+/// Whether a line of the machine outdates everybody's steps.
+pub(crate) fn outdates(line: &Transition) -> bool {
+    line.actor_role == MACHINE.role && Change::of(line, "").is_some()
+}
+
 /// Refuses a step if the case has changed, other than by `actor`, since the revision `seen`.
 pub fn check_revision(alert: &Alert, actor: &str, seen: u32) -> Result<(), Refusal> {
     let count = alert.transitions.checked_sub(seen).map_or(usize::MAX, |it| it as usize);

@@ -48,7 +48,8 @@ pub struct OldRules {
     pub ignores_delivery: bool,
     /// A silence holds a danger without naming it, and nothing rings when it ends.
     pub silences_any_danger: bool,
-    /// Outdated steps and reused ids are accepted, and whom a case was about is not kept.
+    /// Outdated steps and reused ids are accepted, and whom a case was about is not kept. A second detector is no new
+    /// alarm, and a new alarm follows a merge into another home's case.
     pub accepts_stale_steps: bool,
 }
 

@@ -17,6 +17,8 @@ const HAZARD_FOR_S_MAX: u32 = 900;
 /// How often a detector in alarm is taken to report, and how late a reading may come.
 const READING_EVERY_S: u32 = 10;
 const LATE_S: u32 = 300;
+/// A bed's reading has to hold at least so long, since mats report only now and then.
+const BED_VALID_S_MIN: u32 = 3_600;
 
 static BUILT_IN: LazyLock<Rules> = LazyLock::new(Rules::default);
 
@@ -91,10 +93,22 @@ impl Coverage {
             Delivered::Unknown => self.assume(Means::Source, name),
             Delivered::Any => self.in_force.extend([cover(ANY_ALARM, Means::Source, [name])]),
             Delivered::Only(kinds) => {
-                let signs = self.signs.iter().filter(|(kind, _)| kinds.contains(kind));
-                self.in_force.extend(signs.map(|(_, danger)| cover(danger, Means::Source, [name])));
+                for (kind, danger) in self.signs.iter().filter(|(kind, _)| kinds.contains(kind)) {
+                    self.in_force.insert(cover(danger, Means::Source, [name]));
+                    // Measurements do not replace a device's own alarm: other devices may send only that.
+                    if kind.parse().is_ok_and(|it: Kind| it.device_alarm().is_some()) {
+                        self.in_force.insert(cover(danger, Means::Source, [name, kind]));
+                    }
+                }
             }
         }
+    }
+
+    /// What is lost if one device in the register gets another kind.
+    pub fn lost_by_kind(&self, before: &str, after: &str) -> Vec<Cover> {
+        let (before, after) = (self.dangers_of_device(before), self.dangers_of_device(after));
+        let lost = before.difference(&after).filter(|it| **it != ANY_ALARM);
+        lost.map(|danger| cover(danger, Means::Device, ["1"])).collect()
     }
 
     /// The dangers that a device of this kind in the register shows.
@@ -124,12 +138,18 @@ impl Coverage {
     /// A node that has just started must neither warn nor let an acknowledgement lapse.
     fn assume(&mut self, means: Means, name: &str) {
         let own = self.expected.iter().filter(|(cover, acknowledgement)| {
-            cover.means == means && cover.limits == [name] && acknowledgement.is_none()
+            cover.means == means
+                && cover.limits.first().is_some_and(|it| it == name)
+                && acknowledgement.is_none()
         });
         self.in_force.extend(own.map(|it| it.0.clone()));
     }
 
     pub fn has(&self, wanted: &Cover) -> bool {
+        if let (Means::Source, [name, _kind]) = (wanted.means, wanted.limits.as_slice()) {
+            let of_any_kind = cover(ANY_ALARM, Means::Source, [name.as_str()]);
+            return self.in_force.contains(wanted) || self.in_force.contains(&of_any_kind);
+        }
         // A rule for the day and one for the night add up.
         let is_covered_by = |time: &str| {
             let mut part = wanted.clone();
@@ -188,7 +208,9 @@ fn fires_in_time(rules: &Rules, rule: &AlertRule) -> bool {
     let needs_more =
         is_single && (rule.count > 1 || rule.slope_per_min.is_some() || rule.for_s > 0);
     let is_hazard = BUILT_IN.maintenance.hazards.contains(&rule.alert);
+    let forgets_bed = rule.when == When::InBed && rules.bed_word_s < BED_VALID_S_MIN;
     is_reached
+        && !forgets_bed
         && !(is_reversed || needs_more || paging_age_s < LATE_S || is_muted(rules, &rule.kind))
         && !(is_hazard && is_slow(rule))
 }

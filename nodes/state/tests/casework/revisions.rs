@@ -1,6 +1,6 @@
 //! A step holds only for the case as its actor saw it, and a case keeps whom it was about.
 
-use super::street::{Street, resident, row, street, street_at};
+use super::street::{Street, device, resident, row, street, street_at};
 use cases::{Action, Alert, Call, CallResult, CaseStep, Handover, Linkage, Work, possible};
 use schema::table::Cell;
 use state::{Command, DeskStep, Level, Reply};
@@ -87,6 +87,57 @@ fn a_new_alarm_rings_until_somebody_who_knows_of_it_acknowledges_it() {
     assert!(street.rings(&again.alert_id));
     street.try_step(step(&again, Action::Ack, "wang")).unwrap();
     assert_eq!(on(&mut street, &again, Action::Feedback).unwrap().work, Work::Feedback);
+}
+
+#[test]
+fn another_press_outdates_a_step_on_a_case_that_nobody_has_taken() {
+    let mut street = street();
+    let seen = press(&mut street, "s1");
+    let waiting = street.waiting(&seen.alert_id);
+    let again = press(&mut street, "s2");
+    assert!(on(&mut street, &seen, Action::Ack).unwrap_err().contains("new alarm"));
+    assert_eq!(street.waiting(&seen.alert_id), waiting);
+    // Somebody who presses on and on must not keep the desk from taking the case.
+    press(&mut street, "s3");
+    for action in [Action::Ack, Action::Feedback] {
+        on(&mut street, &again, action).unwrap();
+    }
+}
+
+#[test]
+fn a_second_detector_is_a_new_alarm_once() {
+    let mut street = street();
+    street.done(&device("bedroom", "w1"));
+    let leak = street.gas(1, "g");
+    let taken = on(&mut street, &leak, Action::Ack).unwrap();
+    street.wait_s(5);
+    street.reads(1, "kitchen again", "gas", 30.0);
+    assert_eq!(street.newest().new_alarm_us(), None);
+    street.reads_of("bedroom", "b1", "gas", 30.0);
+    assert!(on(&mut street, &taken, Action::Feedback).unwrap_err().contains("new alarm"));
+    let spread = street.newest();
+    assert_eq!(spread.devices, ["d1", "bedroom"]);
+    assert!(street.waiting(&leak.alert_id).iter().any(|it| it.3 == "repeated"));
+    on(&mut street, &spread, Action::Ack).unwrap();
+    street.wait_s(120);
+    street.reads_of("bedroom", "b2", "gas", 30.0);
+    on(&mut street, &spread, Action::Feedback).unwrap();
+}
+
+#[test]
+fn a_press_after_a_merge_into_another_home_opens_its_own_case() {
+    let mut street = street();
+    street.reads(2, "neighbour", "sos", 1.0);
+    let there = street.newest();
+    let here = press(&mut street, "s1");
+    let merge = CaseStep { into: there.alert_id.clone(), ..step(&here, Action::Merge, "wang") };
+    street.try_step(merge).unwrap();
+    let again = press(&mut street, "s2");
+    assert_eq!((again.dwelling_id.as_str(), again.is_open()), ("w1", true));
+    assert!(
+        street.rings(&again.alert_id)
+            && !street.alert(&there.alert_id).evidence.contains(&"s2".into())
+    );
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! The state machine decides what becomes of either.
 
 use crate::IngestApi;
-use formats::alarm_words::{is_denial, may_report_alarm, mentions_alarm, names_alarm};
+use formats::alarm_words::{has_level, is_denial, may_report_alarm, mentions_alarm, names_alarm};
 use formats::envelope::{printable, repair, salvage};
 use replica::Machine;
 use rules::Plan;
@@ -31,6 +31,15 @@ fn is_history(event: &Event) -> bool {
         .attributes
         .iter()
         .any(|(name, value)| name == marks::BACKLOG || (name == REPLAY && !is_denied(name, value)))
+}
+
+/// Whether an event of another kind has a field of its sender's own that reports an alarm, such as `"sos": true`.
+fn has_alarm_field(text: &str) -> bool {
+    let fields = serde_json::from_str::<serde_json::Map<String, serde_json::Value>>(text);
+    fields.is_ok_and(|fields| {
+        let mut named = fields.iter().filter(|(name, _)| names_alarm(name));
+        named.any(|(_, value)| !is_denial(value.to_string().trim_matches('"')))
+    })
 }
 
 pub(super) struct Alarms {
@@ -90,8 +99,9 @@ impl Alarms {
                         is_blind = true;
                         let json: serde_json::Value =
                             serde_json::from_str(&text).unwrap_or_default();
-                        json["value"].as_str().is_some_and(mentions_alarm)
+                        json["value"].as_str().is_some_and(|it| mentions_alarm(it) || has_level(it))
                     }
+                    Some(_) if has_alarm_field(&text) => true,
                     Some(_) => return,
                     None => self.may_be_danger(event),
                 }
@@ -111,6 +121,11 @@ impl Alarms {
                 is_urgent,
             });
         }
+    }
+
+    /// Whether an event's kind is unknown, and may stand for a danger.
+    pub(super) fn is_unknown_danger(&self, event: &Event) -> bool {
+        self.plan.kinds.find(&event.kind).is_none() && self.may_be_danger(event)
     }
 
     /// Whether an unknown kind is named like an alarm or a grave case, or is an SOS button's report of something.

@@ -133,7 +133,8 @@ pub async fn load(api: &IngestApi, events: Vec<Event>) -> Result<Ingested, Statu
 /// Takes only the alarms of a portion of a load that is refused, and counts them.
 pub async fn load_alarms(api: &IngestApi, mut events: Vec<Event>) -> Result<u32, Status> {
     let alarms = Alarms::new(api);
-    events.retain(|it| alarms.rescue(it.clone(), 0).is_some());
+    // What is no known alarm is rejected below, and so reported.
+    events.retain(|it| alarms.rescue(it.clone(), 0).is_some() || alarms.is_unknown_danger(it));
     let answer = append_owned(api, events, Door::Flight, None).await.map_err(for_flight)?;
     Ok(answer.accepted + answer.duplicates)
 }

@@ -3,11 +3,13 @@
 use crate::IngestApi;
 use crate::imports::{correction, detached};
 use authorization::caller::{check_sees, current};
+use authorization::protection::{Consent, describe, would_uncover};
 use authorization::write_scope::{covers_device, outside};
-use proto::hearth::{DevicePage, SetDeviceRequest};
+use proto::hearth::{DevicePage, SetDeviceRequest, Uncovered};
 use schema::table::Cell;
 use schema::{EntityKind, civil};
 use state::State;
+use state::protection::{Coverage, rules_after};
 use std::sync::Arc;
 use tonic::Status;
 
@@ -28,7 +30,7 @@ pub(super) fn get(state: &State, id: &str) -> Result<DevicePage, Status> {
         residents.filter(|it| state.lives_here(it) && !state.is_restricted(it)).take(PEOPLE_MAX);
     let people =
         residents.filter_map(|it| Some(portrait::person(&portrait::head(state, it)?))).collect();
-    Ok(DevicePage { device: Some(device), people, hidden: Vec::new() })
+    Ok(DevicePage { device: Some(device), people, ..DevicePage::default() })
 }
 
 fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str, Cell)>, Status> {
@@ -41,6 +43,7 @@ fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str
         health,
         resident_key: resident,
         is_worn,
+        ..
     } = request;
     let (caller, is_known) = (current(), state.rows().has("device", id.as_bytes()));
     if !is_new && !covers_device(state, &caller, id, false) {
@@ -95,6 +98,14 @@ fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str
     Ok(values)
 }
 
+/// Profiles read a device's messages by its kind, so another kind can silence its alarms.
+fn uncovered(state: &State, request: &SetDeviceRequest) -> Vec<Uncovered> {
+    let before = state.rows().text("device", &request.device_id, "kind");
+    let Some((before, after)) = before.zip(request.kind.as_deref()) else { return Vec::new() };
+    let lost = Coverage::new(state, &rules_after(state, None)).lost_by_kind(before, after.trim());
+    describe(&lost.into_iter().map(|cover| (cover, None)).collect())
+}
+
 pub(super) async fn set(
     api: &Arc<IngestApi>,
     request: SetDeviceRequest,
@@ -102,6 +113,13 @@ pub(super) async fn set(
     let id = handlers::sent::id("device_id", request.device_id.trim())?;
     let request = SetDeviceRequest { device_id: id.clone(), ..request };
     let (values, owned) = (values(&api.replica.machine().read(), &request)?, Arc::clone(api));
+    let uncovered = uncovered(&api.replica.machine().read(), &request);
+    match Consent::new(request.ask_first, request.accept_uncovered) {
+        _ if uncovered.is_empty() => {}
+        Consent::Given => {}
+        Consent::AskFirst => return Ok(DevicePage { uncovered, ..DevicePage::default() }),
+        Consent::Missing => return Err(would_uncover(&uncovered)),
+    }
     detached(async move {
         correction::set_row(
             &owned,

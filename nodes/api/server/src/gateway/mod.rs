@@ -44,6 +44,12 @@ fn returns_file(method: &MethodDescriptor) -> bool {
     method.output().name() == "FilePart"
 }
 
+/// Whether the alarms in a request of this caller are taken even if it is refused.
+fn takes_events(method: &MethodDescriptor) -> bool {
+    matches!(method.input().name(), "AppendRequest" | "DecideRequest")
+        && authorization::caller::current().may(access::Right::SendEvents).is_ok()
+}
+
 pub(crate) async fn call(
     State(doors): State<Arc<Doors>>,
     Extension(gateway): Extension<Arc<Gateway>>,
@@ -65,7 +71,7 @@ pub(crate) async fn call(
         match HttpBody::from_request(request, &doors).await {
             Ok(sent) => match json::parse(method.input(), &sent.body) {
                 Ok(message) => Body::from(json::frame(&message)?),
-                Err(refusal) if method.input().name() == "AppendRequest" => {
+                Err(refusal) if takes_events(&method) => {
                     let refusal = refuse_body(&doors.ingest, &headers, &sent.body, refusal);
                     return Err(Box::pin(refusal).await.into());
                 }

@@ -58,7 +58,18 @@ impl Block {
     }
 
     fn can_fire(&self) -> bool {
-        self.value.as_ref().is_none_or(Field::can_exceed_zero)
+        self.value.as_ref().is_none_or(Field::can_exceed_zero) && !self.skips_alarm()
+    }
+
+    /// Whether `skip` leaves out the 1 of an alarm. Of a measurement, 1 is a value like any other.
+    fn skips_alarm(&self) -> bool {
+        self.skip.is_some_and(|it| (it - 1.0).abs() < f64::EPSILON)
+            && self.kinds().into_iter().flatten().any(|kind| !matches!(kind, "gas" | "co"))
+    }
+
+    /// Whether it was written to give 0, and is not a reading that `scale` or `skip` has taken away.
+    fn revokes(&self) -> bool {
+        !self.skips_alarm() && self.value.as_ref().is_some_and(|it| it.possible().next().is_some())
     }
 
     /// Whether the map gives 0 for a word that says yes, and for another one.
@@ -82,7 +93,9 @@ pub(crate) fn check_alarms(blocks: &[Block]) -> Result<(), MappingError> {
             })
         };
         let mut kinds = block.kinds().into_iter().flatten();
-        if let Some(kind) = kinds.find(|it| danger_of(it).is_some() && !is_raised(it)) {
+        let is_lost =
+            |kind: &&str| danger_of(kind).is_some() && !(block.revokes() && is_raised(kind));
+        if let Some(kind) = kinds.find(is_lost) {
             let reason = format!("{kind} can never be raised: map the alarm's value to 1");
             return Err(MappingError::Layout { path: block.path.clone(), reason });
         }

@@ -3,6 +3,7 @@
 import { useState, type ReactNode } from "react";
 import { Link } from "wouter";
 import { rpc, type Api } from "../../api/client";
+import { askFirst } from "../../api/protection";
 import { useRpc } from "../../api/queries";
 import { actor, can } from "../../api/session";
 import { t } from "../../i18n";
@@ -31,7 +32,7 @@ export function DeviceForm({ device }: { device?: Entry }): ReactNode {
   const { device_id = "", kind = "", model = "", room = "" } = device ?? {};
   const initial = { device_id, kind, model, room, worn: device?.has_wearer ? "yes" : "" };
   async function submit({ worn, ...fields }: typeof initial): Promise<void> {
-    await rpc("Feeds/SetDevice", { ...fields, is_new: !device, resident_key: person?.resident_key, is_worn: Boolean(person && worn) });
+    await askFirst("Feeds/SetDevice", { ...fields, is_new: !device, resident_key: person?.resident_key, is_worn: Boolean(person && worn) });
     setPerson(undefined);
     navigate(devicePath(fields.device_id.trim()));
   }

@@ -34,7 +34,7 @@ function lossText({ means, lost }: Loss): string {
   }
   if (means === "model") return t(`模型不再报警：${list(modelLabel)}`, `No model opens a case in place of: ${list(modelLabel)}`);
   if (means === "source") return t(`不再从数据源接收：${list(String)}`, `Nothing of it arrives from: ${list(String)}`);
-  if (means === "device") return t(`${list(String)} 台设备将被移除或失去住址`, `Devices that are removed or lose their place: ${list(String)}`);
+  if (means === "device") return t(`${list(String)} 台设备将被移除、失去住址或改为其他类型`, `Devices that are removed, or lose their place or kind: ${list(String)}`);
   if (lost.length === 0) return t("没有能通知所有人的渠道", "No channel reaches everybody");
   return t(`没有渠道通知：${list(roleLabel)}`, `No channel reaches: ${list(roleLabel)}`);
 }

@@ -217,6 +217,27 @@ def test_a_source_takes_the_dangers_of_its_mapping_with_it(site, api):
     assert not warned_of(site)
 
 
+def test_a_measurement_does_not_replace_a_sources_alarm(site):
+    site.done("source", "add", "both", "--profile", "ctwing", "--property", "g=gas.alarm", "--property", "lel=gas")
+    refused = site.run("source", "update", "both", "--property", "g=heartbeat")
+    assert refused.returncode == 3 and "from source both+gas.alarm" in refused.stderr
+
+
+def test_a_bed_that_is_forgotten_at_once_uncovers_stopped_breathing(api, rules):
+    asked = api("Rules/Push", text=following(api, rules | {"bed_word_s": 1}), ask_first=True)
+    assert ("no_breath", "rule") in lost(asked)
+
+
+def test_a_button_gets_another_kind_only_after_a_yes(api):
+    load_district(api, 1, 0)
+    assert lost(api("Feeds/SetDevice", device_id="d00", kind="motion", ask_first=True)) == {("sos", "device"): ["1"]}
+    with pytest.raises(grpc.RpcError, match="would leave dangers uncovered"):
+        api("Feeds/SetDevice", device_id="d00", kind="motion")
+    assert api("Feeds/SetDevice", device_id="d00", kind="sos", room="bedroom").device.kind == "sos"
+    for kind in ("motion", "sos"):
+        assert api("Feeds/SetDevice", device_id="d00", kind=kind, accept_uncovered=True).device.kind == kind
+
+
 def test_a_source_drops_a_topic_only_after_a_yes(site):
     with socket.create_server(("127.0.0.1", 0)) as broker:
         site.done("source", "add", "bridge", "--profile", "zigbee2mqtt",

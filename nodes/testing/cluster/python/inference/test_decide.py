@@ -112,8 +112,10 @@ def test_a_refused_request_stores_only_its_alarms(site):
                   events=[*event.messages(), {**event.messages()[0], "event_id": "b", "kind": "no_such"}])
     with pytest.raises(grpc.RpcError, match="only its alarms were taken"):
         site.till("Scores/Decide", model="mistyped", events=[*event.messages(), sos("d00")])
+    flawed = {"model": "claim", "request": {"extra": "much"}, "events": [sos("d01")]}
+    site.till.http("POST /v1/rpc/Scores/Decide", flawed, status=400)
     assert stored(site, 504) == 0
-    assert [case.resident_key for case in site.owner("Alerts/List").alerts if case.kind == "sos"] == ["r00"]
+    assert sorted(it.resident_key for it in site.owner("Alerts/List").alerts if it.kind == "sos") == ["r00", "r01"]
     assert site.h.model("claim").decide(event, extra=0).score == approx(1.001, abs=1e-4)
 
 

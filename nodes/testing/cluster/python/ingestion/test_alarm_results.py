@@ -22,7 +22,7 @@ from shim import shifted_clock
 
 HOUR = 3_600 * SECOND
 # In the east; one more lies in the west.
-HOMES = 60
+HOMES = 80
 
 
 @pytest.fixture(scope="module")
@@ -93,13 +93,39 @@ def test_a_reading_that_lasted_and_ended_within_a_backlog_opens_its_case(site, d
         {"kind": danger, "condition": "cleared"}]
 
 
-def test_an_unread_field_that_reports_a_danger_rings(site, device):
-    source = {"name": "telecom", "settings": {"profile": "ctwing", "properties": ["g=gas.alarm"]}}
+@pytest.mark.parametrize(("payload", "result"), [
+    ({"紧急呼叫": 1}, "fault"), ({"status": "火警"}, "fault"), ({"status": "fire"}, "fault"), ({"msg": "SOS"}, "fault"),
+    ({"data": '{"sos":1}'}, "fault"), ({"alarms": ["sos"]}, "fault"), ({"lel": "45%"}, "fault"), ({"g": "泄漏"}, "case")])
+def test_an_unread_field_that_reports_a_danger_rings(site, device, payload, result):
+    settings = {"profile": "ctwing", "properties": ["g=gas.alarm", "lel=gas", "bat=battery"]}
+    source = {"name": f"telecom_{device}", "settings": settings}
     secret = json.loads(site.get("/v1/rpc/Sources/Set", token_of(site.owner), source)[1])["secret"]
-    message = {"deviceId": device, "messageType": "dataReport", "payload": {"紧急呼叫": 1}}
-    assert site.get(f"/v1/sources/telecom?token={secret}", None, message)[0] == 200
+    message = {"deviceId": device, "messageType": "dataReport", "payload": payload | {"bat": 90}}
+    assert site.get(f"/v1/sources/telecom_{device}?token={secret}", None, message)[0] == 200
+    case = case_of(site, device)
+    assert (case["result"], case["severity"]) == (result, "critical")
+
+
+@pytest.mark.parametrize("flaw", [{"kind": "heartbeat", "sos": True}, {"kind": "gas", "value": "50%"}])
+def test_a_rejected_event_that_speaks_of_a_danger_rings(site, device, flaw):
+    assert post(site, [event(device) | flaw]) == 400
     case = case_of(site, device)
     assert (case["result"], case["severity"]) == ("fault", "critical")
+
+
+@pytest.mark.parametrize(("profile", "topic", "message", "kind", "danger"), [
+    ("zigbee2mqtt", "zigbee2mqtt/{}", '{"contact":false}', "sos", "sos"),
+    ("home-assistant", "ha/binary_sensor/{}_co/state", "on", "co", "carbon_monoxide"),
+    ("home-assistant", "ha/binary_sensor/{}_heat/state", "on", "smoke", "smoke"),
+    ("home-assistant", "ha/sensor/{}_gas/state", "45", "gas", "gas_leak"),
+    ("chirpstack", "", '{"deviceInfo":{"devEui":"{}"},"object":{"press":"short"}}', "sos", "sos")])
+def test_the_register_decides_whether_a_message_is_an_alarm(site, device, profile, topic, message, kind, danger):
+    api = Api(site)
+    api.load(device=[{"device_id": f"{device}{it}", "dwelling_id": "w00", "kind": it} for it in (kind, "motion")])
+    for registered, cases in [(kind, {danger}), ("motion", set())]:
+        sent = {"topic": topic.format(device + registered), "message": message.replace("{}", device + registered)}
+        shown = api("Sources/Preview", settings={"profile": profile}, **sent)
+        assert {case.kind for case in shown.cases} - {"device_fault"} == cases
 
 
 def test_append_tells_a_missing_value_from_zero(site, device):
@@ -136,6 +162,13 @@ def test_a_flight_load_that_is_refused_has_its_alarm_taken(site, device, flaw):
         cursor.adbc_ingest("sensor_event", pa.table(rows), mode="append")
     assert case_of(site, device)["kind"] == "sos"
     assert not site.sql("SELECT 1 FROM sensor_event WHERE device_id = 'x'")
+
+
+def test_a_refused_flight_load_reports_an_unknown_kind_of_alarm(site, device):
+    rows = {"device_id": [device], "kind": ["panic"], "value": [1], "time": [now_us()]}
+    with Api(site).connect() as db, db.cursor() as cursor, pytest.raises(Error, match="column ts is missing"):
+        cursor.adbc_ingest("sensor_event", pa.table(rows), mode="append")
+    assert case_of(site, device)["severity"] == "critical"
 
 
 def test_an_sos_in_a_backlog_opens_a_late_case(site, device):

@@ -84,6 +84,8 @@ def test_a_flood_is_refused_and_costs_no_alarm(api):
     ("--profile onenett", "one of aliyun"), ("--profile onenet", "name at least one"),
     ("--profile onenet --property a=gaz", '"gas"'), ("--profile esphome", "address"),
     ('--profile onenet --property a={kind="sos",map={1=0,0=0}}', "can never be raised"),
+    ('--profile onenet --property a={kind="smoke",skip=1} --property b=heat.alarm', "can never be raised"),
+    ('--profile onenet --property a={kind="gas",scale=0.0} --property b=gas.alarm', "can never be raised"),
     ("--profile esphome --mqtt 127.0.0.1:1 --option credentials=login", "one of message_bytes")])
 def test_a_source_that_cannot_work_is_refused(api, words, cause):
     ended = api.secure.run("source", "add", "wrong", *words.split())

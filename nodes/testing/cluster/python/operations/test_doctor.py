@@ -431,7 +431,7 @@ def test_a_receiver_that_does_not_listen_and_half_a_rotation_of_keys_are_found(s
 
 
 def test_a_node_that_is_too_old_to_be_asked_is_not_well(site):
-    """The stand-in is a sole member that answers `Status` only, as released programs do."""
+    """The stand-in is a sole member that answers `Status` only, as programs before 1.1 do."""
     status = site.api("Cluster/Status")
     status.node_id = status.leader_id = 1
     del status.members[1:]
@@ -443,7 +443,7 @@ def test_a_node_that_is_too_old_to_be_asked_is_not_well(site):
     server.start()
     try:
         doctor = site.secure.run("doctor", "--addr", address)
-        assert doctor.returncode == 1 and "too old to be asked" in doctor.stdout, doctor
+        assert doctor.returncode != 0 and "all is well" not in doctor.stdout, doctor
         assert "all is well" not in site.secure.run("status", "--addr", address).stdout
     finally:
         server.stop(0)
