@@ -86,7 +86,7 @@ pub(crate) fn recompute(
             None
         }
         Aggregate::Percentile(percent) => Some(percentile(values(), percent)),
-        Aggregate::Quantile(_) => unreachable!("these views round their readings"),
+        Aggregate::Quantile(percent) => Some(quantile(&inside, percent)),
         Aggregate::NthLast(nth) => {
             inside.iter().rev().nth(usize::from(nth) - 1).map(|it| one(it.1))
         }
@@ -131,7 +131,23 @@ fn percentile(values: impl Iterator<Item = i128>, percent: u8) -> f64 {
             (0..20).map(|digits| 10_i128.pow(digits)).find(|it| value.abs() < it * 1000).unwrap();
         (value as f64 / unit as f64).round() as i128 * unit
     };
-    let mut all: Vec<_> = values.map(rounded).collect();
+    interpolated(values.map(rounded).collect(), percent)
+}
+
+/// Of the 256 readings with the smallest `SplitMix64` hash of time plus value.
+fn quantile(inside: &[(i64, i64)], percent: u8) -> f64 {
+    let hash = |(at_us, value): &(i64, i64)| {
+        let mut bits = ((at_us + value) as u64).wrapping_add(0x9e37_79b9_7f4a_7c15);
+        bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (bits ^ (bits >> 31)) >> 32
+    };
+    let mut ranked: Vec<_> = inside.iter().map(|it| (hash(it), i128::from(it.1))).collect();
+    ranked.sort_unstable();
+    interpolated(ranked.into_iter().take(256).map(|it| it.1).collect(), percent)
+}
+
+fn interpolated(mut all: Vec<i128>, percent: u8) -> f64 {
     all.sort_unstable();
     let place = (all.len() - 1) * usize::from(percent);
     let (low, high) = (all[place / 100], all[place.div_ceil(100)]);

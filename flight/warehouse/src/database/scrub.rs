@@ -163,11 +163,14 @@ mod tests {
         assert!(!holes.is_empty());
         assert_eq!(warehouse.find_damage(&holes).unwrap(), None);
 
-        let block = *used_blocks(&writer().connection).unwrap().last().unwrap();
+        // A block of rows: a checkpoint writes those of the metadata anew, from memory.
+        let of_rows = "SELECT max(block_id)::UBIGINT FROM pragma_storage_info('served_score')";
+        let block: u64 = writer().connection.query_row(of_rows, [], |row| row.get(0)).unwrap();
         let file = File::options().write(true).open(&path).unwrap();
         file.write_all_at(&[0xa5; 16], HEADER_BYTES + block * BLOCK_BYTES + 5000).unwrap();
         note_failure(&Error::Internal(CORRUPT.to_owned()));
-        assert_eq!(scrub(&warehouse).await, format!("block {block} does not match its checksum"));
+        let found = tokio::time::timeout(Duration::from_mins(1), scrub(&warehouse)).await;
+        assert_eq!(found.unwrap(), format!("block {block} does not match its checksum"));
         assert!(warehouse.damage().is_some());
     }
 }

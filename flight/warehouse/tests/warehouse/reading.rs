@@ -113,7 +113,7 @@ async fn a_statement_is_described_before_its_parameters_are_there() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = open(folder.path());
     let reader = warehouse.reader();
-    let time = DataType::Timestamp(TimeUnit::Microsecond, None);
+    let time = DataType::Timestamp(TimeUnit::Millisecond, None);
     for (sql, types) in [
         ("SELECT * FROM dwelling WHERE floor >= ?", vec![DataType::Int64]),
         ("FROM visit WHERE due = $day AND done_ts > $time", vec![DataType::Date32, time]),

@@ -57,8 +57,8 @@ pub(crate) fn open_detected(
     given: Option<Encoding>,
 ) -> Result<(Box<dyn BufRead + Send>, Encoding), TextError> {
     let mut input = plain(file)?;
-    // Whoever reads it next gets the error.
-    let first = input.fill_buf().unwrap_or_default();
+    let first = input.fill_buf();
+    let first = first.map_err(|source| TextError::Unreadable { file: file.to_owned(), source })?;
     if NO_TEXT.iter().any(|begins| first.starts_with(begins)) {
         return Err(TextError::NoText { file: file.to_owned() });
     }

@@ -143,13 +143,17 @@ mod tests {
     #[test]
     fn a_packed_file_that_was_cut_off_ends() {
         let mut packer = GzEncoder::new(Vec::new(), Compression::fast());
-        packer.write_all(&b"a line\n".repeat(1_000)).unwrap();
-        let packed = packer.finish().unwrap();
-        let lines = read("a.gz", &packed[..packed.len() / 2]);
-        let errors: Vec<_> = lines.iter().filter_map(|line| line.as_ref().err()).collect();
-        assert!(errors.len() <= 1, "{errors:?}");
-        let lines = read("a.gz", b"no gzip at all");
-        assert_eq!(lines.len(), 1, "{lines:?}");
-        assert!(lines[0].as_ref().unwrap_err().reason.contains("nothing behind it"), "{lines:?}");
+        for number in 0..100_000 {
+            writeln!(packer, "line {number}").unwrap();
+        }
+        let (packed, folder) = (packer.finish().unwrap(), tempfile::tempdir().unwrap());
+        let file = folder.path().join("a.gz");
+        std::fs::write(&file, &packed[..packed.len() / 2]).unwrap();
+        let errors: Vec<_> =
+            TextLines::open(&file, None).unwrap().filter_map(Result::err).collect();
+        assert!(errors.len() == 1 && errors[0].reason.contains("nothing behind it"), "{errors:?}");
+        std::fs::write(&file, "no gzip at all").unwrap();
+        let error = TextLines::open(&file, None).unwrap_err().to_string();
+        assert!(error.contains("a.gz: invalid gzip header"), "{error}");
     }
 }

@@ -251,9 +251,10 @@ fn another_round_in_another_home_hides_nothing_here() {
     let there = home.fires_in("w2", "smoke", &[]);
     let here = home.fires("smoke", &["s1"]);
     home.merge(&here, &there);
-    assert_eq!(home.fires("smoke", &["s1"]), there);
+    assert_eq!(home.state.open_case("smoke", "w1").as_ref(), Some(&there));
     home.steps(&there, &DONE);
     assert_eq!(home.fires_in("w2", "smoke", &[]), there);
+    assert_eq!(home.state.open_case("smoke", "w1"), None);
     let again = home.fires("smoke", &["s1"]);
     assert_ne!(again, there);
     assert_eq!(home.waiting(&again).len(), 2);

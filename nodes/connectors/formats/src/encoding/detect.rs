@@ -68,8 +68,10 @@ fn guess(text: &[u8], domain: Option<&[u8]>) -> &'static encoding_rs::Encoding {
 }
 
 fn is_gbk(line: &[u8]) -> bool {
-    // Without the hint, one short name in three is taken for Korean, Japanese or Latin.
+    // Without the hint, one short name in three is taken for Korean, Japanese or Latin. With it, GBK is also the
+    // answer where no encoding fits.
     guess(line, Some(b"cn")) == GBK
+        && GB18030.decode_without_bom_handling_and_without_replacement(line).is_some()
 }
 
 /// Big5 and Western text is often valid GBK too. In both, ASCII letters follow high bytes, which in GBK happens

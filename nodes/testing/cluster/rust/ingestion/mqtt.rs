@@ -396,8 +396,9 @@ async fn a_cloud_event_names_itself_in_user_properties() {
         send(topic, event, &[version, kind, id, source, at]);
     }
     // Structured mode beside it, and properties that are nobody's attributes.
+    let later = schema::utc::text(replica::clock::now_us() - 30 * SECOND_US);
     let cloud = format!(
-        r#"{{"specversion":"1.0","id":"s1","source":"/s","time":"{time}","data":{event}}}"#
+        r#"{{"specversion":"1.0","id":"s1","source":"/s","time":"{later}","data":{event}}}"#
     );
     send("five/3", &cloud, &[("trace", "7")]);
     // Properties that say the same as the envelope do not make it the event itself.

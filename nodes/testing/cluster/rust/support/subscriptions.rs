@@ -8,7 +8,9 @@ pub(crate) fn broker(text: &str, address: &str) -> Mqtt {
 }
 
 pub(crate) fn reading(source: &str, number: u64) -> String {
-    let time_us = crate::support::gather::time_of(number);
+    // Equal readings of two sources would count once.
+    let time_us =
+        crate::support::gather::time_of(number + source.bytes().map(u64::from).sum::<u64>());
     format!(
         r#"{{"event_id":"{number}","source":"{source}","device_id":"pir-{}","kind":"motion","event_time_us":{time_us},"value":1}}"#,
         number % 17
