@@ -4,14 +4,6 @@ use crate::ingest_bytes::Batch;
 use crate::{IngestCounts, Reply, State};
 use schema::{At, Refusal};
 use scores::{Capture, CapturedRow};
-use std::sync::Arc;
-
-impl State {
-    /// The row that a call has captured, while this node still has it.
-    pub fn captured_row(&self, id: u128) -> Option<Arc<CapturedRow>> {
-        self.captures.get(id).cloned()
-    }
-}
 
 /// A retry stores no event, and so leaves the first capture as it is.
 pub(crate) fn ingest(state: &mut State, at: At, events: &[u8], capture: Capture) -> Reply {

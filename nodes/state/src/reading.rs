@@ -21,6 +21,10 @@ impl State {
         self.level
     }
 
+    pub fn captures(&self) -> &scores::Captures {
+        &self.captures
+    }
+
     /// The index of the entry that was applied last.
     pub fn applied(&self) -> u64 {
         self.applied

@@ -38,7 +38,8 @@ pub(super) async fn decide(
         let level = ReadLevel::AtLeast(log_index);
         let applied = replica::reading::reach_by(&inference.replica, level, deadline).await;
         applied.map_err(|error| from_raft(&error))?;
-        let row = inference.replica.machine().read().captured_row(id).ok_or_else(|| {
+        let row = inference.replica.machine().read().captures().get(id).cloned();
+        let row = row.ok_or_else(|| {
             ErrorCode::ScoreNotKept.status(
                 "this node has no score for this request, and has seen its event before: ask \
                  Scores.Score for the present score",

@@ -95,7 +95,8 @@ def test_a_reading_that_lasted_and_ended_within_a_backlog_opens_its_case(site, d
 
 @pytest.mark.parametrize(("payload", "result"), [
     ({"紧急呼叫": 1}, "fault"), ({"status": "火警"}, "fault"), ({"status": "fire"}, "fault"), ({"msg": "SOS"}, "fault"),
-    ({"data": '{"sos":1}'}, "fault"), ({"alarms": ["sos"]}, "fault"), ({"lel": "45%"}, "fault"), ({"g": "泄漏"}, "case")])
+    ({"data": '{"sos":1}'}, "fault"), ({"alarms": ["sos"]}, "fault"), ({"lel": "45%"}, "fault"),
+    ({"g": "泄漏"}, "case")])
 def test_an_unread_field_that_reports_a_danger_rings(site, device, payload, result):
     settings = {"profile": "ctwing", "properties": ["g=gas.alarm", "lel=gas", "bat=battery"]}
     source = {"name": f"telecom_{device}", "settings": settings}
