@@ -102,7 +102,10 @@ impl Models {
         (asked, scores): (Asked, Vec<f32>),
     ) {
         // A shadow with another view needs to know whose rows they are. That is no fault of its own.
-        let is_anonymous = matches!(&asked, Asked::Rows { entities, .. } if entities.is_empty());
+        let is_anonymous = match &asked {
+            Asked::Rows { entities, .. } => entities.is_empty(),
+            Asked::Inputs(_) => true,
+        };
         if is_anonymous && !is_same_view(shadow, beside.answered) {
             return;
         }
