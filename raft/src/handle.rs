@@ -122,8 +122,12 @@ impl Raft {
     }
 
     /// Whether the group has an identity, from its founding or from [`Raft::require_identity`].
+    /// It reads the log's membership, since a founder can lead before it has applied that.
     pub fn has_identity(&self) -> bool {
-        self.parts.progress.lineage.identity().is_some()
+        let metrics = self.parts.core.metrics();
+        let now = metrics.borrow_watched();
+        let members = now.membership_config.membership().nodes().map(|(_, member)| member);
+        lineage::identity_of(members).is_some()
     }
 
     /// What the programs of all members understand, learners too ([`StateMachine::level`]); none while one
