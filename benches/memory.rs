@@ -12,7 +12,7 @@
 //! hazards, and everybody is scored once.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a measuring program may stop at once")]
 
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::event::Event;

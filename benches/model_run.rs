@@ -9,7 +9,7 @@
 use benches::rng;
 use criterion::{BenchmarkId, Criterion, Throughput};
 use models::{Explainer, Loaded, Model, OnnxModel, Package, Runtime, load_package};
-use rand::Rng as _;
+use rand::RngExt as _;
 use std::hint::black_box;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -147,7 +147,7 @@ fn table<const ROWS: usize>(rows: [Row<'_>; ROWS]) -> String {
     for (what, calls, goal) in rows {
         let (count, [p50, p99, most]) = (calls.len(), quantiles(&calls));
         let ratio = p99 / *usual_us.get_or_insert(p99);
-        let goal = goal.map(|goal| format!("{goal:.0}")).unwrap_or_default();
+        let goal = goal.map_or_default(|goal| format!("{goal:.0}"));
         // Writing into a string cannot fail.
         let _ = writeln!(
             text,

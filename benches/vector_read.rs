@@ -7,7 +7,7 @@ use benches::{BEGIN_US, resident_key, rng, state_of};
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, Criterion};
 use features::{FeatureRows, Store};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::SliceRandom as _;
 use schema::{EntityKind, Kind, RowSource};
 use state::State;
@@ -81,7 +81,7 @@ fn benches(criterion: &mut Criterion) {
         });
     });
     // The same of a batch, one row of it: what several rows wait for is asked for together.
-    let mut batches = keys.chunks_exact(BATCH).cycle();
+    let mut batches = keys.as_chunks::<BATCH>().0.iter().cycle();
     group.bench_function(format!("random_into_of_{BATCH}"), |bencher| {
         bencher.iter_custom(|times| {
             let begun = Instant::now();

@@ -3,7 +3,7 @@
 //! the rate is its steady one.
 
 use benches::{BEGIN_US, resident_key, rng};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use schema::event::Event;
 use schema::table::{Cell, Table, encode_row};

@@ -8,7 +8,7 @@ use crate::support::messages::by_entity;
 use anyhow::Context as _;
 use benches::{resident_key, rng};
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
-use rand::Rng as _;
+use rand::RngExt as _;
 use std::cell::Cell;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};

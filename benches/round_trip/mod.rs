@@ -17,7 +17,7 @@ use crate::support::usage::Usage;
 use benches::{resident_key, rng};
 use proto::inference::ModelInferRequest;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
-use rand::Rng as _;
+use rand::RngExt as _;
 use std::cell::RefCell;
 use std::fmt::Write as _;
 use std::path::Path;

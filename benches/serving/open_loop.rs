@@ -7,7 +7,7 @@ use crate::support::usage::Usage;
 use anyhow::Context as _;
 use proto::inference::grpc_inference_service_client::GrpcInferenceServiceClient;
 use proto::inference::{ModelInferRequest, ModelInferResponse};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};

@@ -2,7 +2,7 @@
 
 use benches::resident_key;
 use futures::future::try_join_all;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::time::{Duration, Instant};
 

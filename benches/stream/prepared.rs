@@ -6,7 +6,7 @@ use super::traffic::SENSORS;
 use crate::support::cluster::Cluster;
 use crate::support::leaks::gas_reading;
 use proto::hearth::{ActRequest, ListAlertsRequest};
-use rand::Rng as _;
+use rand::RngExt as _;
 use replica::clock::now_us;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use std::path::{Path, PathBuf};

@@ -4,7 +4,7 @@ use crate::support::latency::Taken;
 use benches::rng;
 use parking_lot::Mutex;
 use proto::hearth::Event;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use replica::clock::now_us;
 use std::collections::HashMap;

@@ -108,7 +108,7 @@ impl System for Etcd {
 
     fn request(&self, events: Vec<Event>, load: &Load) -> Request {
         if load.opaque {
-            let key = events.first().map(key).unwrap_or_default();
+            let key = events.first().map_or_default(key);
             let value = AppendRequest { events, ..AppendRequest::default() }.encode_to_vec();
             return Request::Put(PutRequest { key, value });
         }

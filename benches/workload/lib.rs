@@ -6,7 +6,7 @@ mod environment;
 
 pub use environment::{asked, asked_path};
 
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use schema::event::Event;
 use schema::table::{Cell, ColumnType, Table, encode_row};

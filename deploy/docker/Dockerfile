@@ -1,5 +1,5 @@
 # From the project's root: docker build --build-arg HEARTH_COMMIT=$(git rev-parse HEAD) -f deploy/docker/Dockerfile -t hearth .
-FROM rust:1.95-bookworm AS build
+FROM rust:1.100-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends npm python3 python3-pip make perl
 WORKDIR /src
 COPY . .

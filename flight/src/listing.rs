@@ -23,13 +23,13 @@ impl Analyst {
     }
 
     pub(super) fn listed(&self) -> Vec<Listed> {
-        self.live.names().map(Names::listed).unwrap_or_default()
+        self.live.names().map_or_default(Names::listed)
     }
 
     /// A view that the caller cannot select from has no columns, so that it does not fail the whole catalogue.
     pub(super) async fn columns(&self, caller: &Caller, table: &Listed) -> Result<Schema, Error> {
         let name = format!("{}.{}", table.schema, table.name);
-        let known = self.live.names().map(|names| names.columns(&name)).unwrap_or_default();
+        let known = self.live.names().map_or_default(|names| names.columns(&name));
         let fields: Vec<Field> = match for_columns(self.probe(caller, name, &known.probe)).await {
             Ok(Some(schema)) => schema.fields().iter().map(|it| it.as_ref().clone()).collect(),
             Err(error) if error.is_retryable() => return Err(error),

@@ -191,7 +191,7 @@ fn open(
                 model.withhold_guessed_score(package.model_bytes());
             }
             let rows = package.golden().ok().flatten();
-            (Arc::new(model), rows.map(|it| it.names().to_vec()).unwrap_or_default())
+            (Arc::new(model), rows.map_or_default(|it| it.names().to_vec()))
         }
         Format::Linfa if layout.has_payloads() || layout.channels_first.is_some() => {
             let said = "a linfa model reads numbers only: texts and sequences need an ONNX file";

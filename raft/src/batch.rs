@@ -140,7 +140,7 @@ mod tests {
     #[test]
     fn travels_as_plain_bytes() {
         let batch = Batch::new(5, [Bytes::from_static(b"abc")].iter());
-        let packed = postcard::to_stdvec(&batch).unwrap();
+        let packed = postcard::to_vec(&batch).unwrap();
         assert_eq!(packed.len(), batch.len() + 1, "one length byte, no more");
         assert_eq!(postcard::from_bytes::<Batch>(&packed).unwrap(), batch);
     }

@@ -193,9 +193,9 @@ impl Blobs {
         let kept = crate::blocking::spawn_blocking(move || {
             let draft = draft.finish()?;
             let written = File::open(draft.path())?;
-            let mut hash = Sha256::new();
+            let mut hash = digest_io::IoWrapper(Sha256::new());
             io::copy(&mut Reader::open(written, keyring.as_ref(), &context(&path))?, &mut hash)?;
-            if hash.finalize().as_slice() != head.id {
+            if hash.0.finalize().as_slice() != head.id {
                 return Ok(false);
             }
             draft.keep(&path)?;

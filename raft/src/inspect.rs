@@ -56,12 +56,12 @@ pub fn inspect(config: &Config) -> Result<Inspected, Error> {
 }
 
 fn blob(path: &Path, keyring: Option<&Keyring>) -> Result<BlobId, Error> {
-    let mut hash = Sha256::new();
+    let mut hash = digest_io::IoWrapper(Sha256::new());
     open(path, keyring)
         .and_then(|mut file| std::io::copy(&mut file, &mut hash))
         .map_err(|e| unsealed(path, e))
         .map_err(|e| Error::from_damage(e, format!("cannot read {}", path.display())))?;
-    let id: BlobId = hash.finalize().into();
+    let id: BlobId = hash.0.finalize().into();
     let name = hex(&id);
     if path.file_name().is_none_or(|found| found != name.as_str()) {
         return Err(Error::damaged(path, None, "its content does not match its name"));

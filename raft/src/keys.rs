@@ -36,7 +36,7 @@ impl Config {
         let unreadable = |e| Error::io(format!("cannot read {}", self.dir.display()), e);
         log::try_keys(&self.log_dir(), self.keyring.as_ref())
             .map_err(|e| Error::from_damage(e, "cannot read the log"))?;
-        let known = self.keyring.as_ref().map(encryption::Keyring::numbers).unwrap_or_default();
+        let known = self.keyring.as_ref().map_or_default(encryption::Keyring::numbers);
         for folder in [self.snapshot_dir(), self.blob_dir()].iter().filter(|it| it.is_dir()) {
             let mut keys = files(folder).map_err(unreadable)?.into_iter().filter_map(|it| it.0);
             if let Some(key) = keys.find(|key| !known.contains(key)) {

@@ -45,7 +45,7 @@ impl StoppedNode {
         let found = inspect(&config)?;
         let mut log = LogStore::open(&config)?;
         let committed = log.read_committed().await.map_err(unreadable)?;
-        let base = found.state.as_ref().map(StateFile::position).unwrap_or_default();
+        let base = found.state.as_ref().map_or_default(StateFile::position);
         let mut node = Self {
             config,
             log,
@@ -53,7 +53,7 @@ impl StoppedNode {
             last: base,
             members: BTreeMap::new(),
             voters: BTreeSet::new(),
-            ids: found.state.as_ref().map(|file| file.ids().clone()).unwrap_or_default(),
+            ids: found.state.as_ref().map_or_default(|file| file.ids().clone()),
             snapshot: found.state,
             blobs: found.blobs,
         };

@@ -38,7 +38,7 @@ pub(crate) fn offset_parameter() -> Parameter {
 /// entry for the facts.
 pub(crate) fn statement(tables: &str, sql: &str, about: Option<&str>) -> String {
     let (facts, join) = if about.is_some() { ("about.*, ", "about CROSS JOIN ") } else { ("", "") };
-    let about = about.map(|about| format!(",\n{about}")).unwrap_or_default();
+    let about = about.map_or_default(|about| format!(",\n{about}"));
     format!(
         "WITH {tables}paging_all AS MATERIALIZED (SELECT row_number() OVER () AS \"{MARK}\", * FROM (\n{sql}\n)),\n\
          \"rows\" AS (SELECT * FROM paging_all WHERE \"{MARK}\" - $offset::BIGINT BETWEEN 1 AND $rows::BIGINT),\n\

@@ -182,8 +182,7 @@ impl Definition {
         let mut digest = Sha256::new();
         digest.update(text);
         let sql = self.settled(self.sql.trim(), &mut digest)?;
-        let rows =
-            self.with.as_ref().map(|with| format!("WITH {}\n", with.trim())).unwrap_or_default();
+        let rows = self.with.as_ref().map_or_default(|with| format!("WITH {}\n", with.trim()));
         let rows_sql = rows + &self.with_unknowns(self.sql.trim(), &self.columns) + limit;
         let rows_sql = with_shared(rows_sql, &mut Sha256::new());
         let figures_sql = match &self.figures {

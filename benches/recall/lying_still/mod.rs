@@ -122,7 +122,7 @@ pub(crate) fn table(flats: &[Flat]) -> String {
                 it.delays_h.len(),
                 it.within(12.0),
                 it.within(24.0),
-                it.median_h().map(|hours| format!("{hours:.1} h")).unwrap_or_default(),
+                it.median_h().map_or_default(|hours| format!("{hours:.1} h")),
                 it.false_cases,
             ));
         }

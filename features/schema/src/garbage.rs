@@ -88,5 +88,5 @@ fn an_event_of_the_log_is_read_or_refused() {
         attributes: vec![("a", "b"), ("c", "")],
         samples: None,
     };
-    Target::new("an event", self::event).taking([postcard::to_stdvec(&event).unwrap()]).run();
+    Target::new("an event", self::event).taking([postcard::to_vec(&event).unwrap()]).run();
 }

@@ -47,7 +47,7 @@ pub use collections::prefetch;
 pub use encoding::cell_ref::{CellRef, Cells};
 pub use encoding::encoded_rows::EncodedRows;
 pub use encoding::shorthand::{Shorthand, Vocabulary};
-pub use encoding::{added, fixed, hex, row_bytes, shorthand, varint};
+pub use encoding::{added, fixed, hex, row_bytes, shorthand, stream, varint};
 pub use entity::EntityKind;
 pub use entity_slots::{ENTITIES_MAX, EntitySlots, SlotTable, is_entity_key};
 pub use entry::{At, Change, Changes, Refusal};

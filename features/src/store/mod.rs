@@ -360,7 +360,7 @@ impl Store {
         let read = |series: Series<'_>| {
             start_us.map_or_else(|| series.life(), |start_us| series.read_from(start_us))
         };
-        Some(series.map(read).unwrap_or_default())
+        Some(series.map_or_default(read))
     }
 
     /// A series as it is when the log reaches that time, as far as its readings are there already, without

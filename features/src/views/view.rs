@@ -412,7 +412,7 @@ fn fingerprint(
             part(field.as_deref().unwrap_or_default());
         }
         part(&feature.default.to_bits().to_string());
-        part(&feature.ttl_us.map(|ttl_us| ttl_us.to_string()).unwrap_or_default());
+        part(&feature.ttl_us.map_or_default(|ttl_us| ttl_us.to_string()));
         // Said only where there is any: views from before have the fingerprints that they had.
         if let Some(expression) = &text.expression {
             part("expression");
@@ -445,7 +445,7 @@ fn fingerprint(
     for value in request {
         part("request");
         part(&value.name);
-        part(&value.default.map(|default| default.to_bits().to_string()).unwrap_or_default());
+        part(&value.default.map_or_default(|default| default.to_bits().to_string()));
     }
     hash.finalize().iter().fold(String::with_capacity(64), |mut hex, byte| {
         let _ = write!(hex, "{byte:02x}");

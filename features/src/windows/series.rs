@@ -165,7 +165,7 @@ impl Series<'_> {
 
     /// Of [`Part::Devices`]: the newest reading of each device that has reported since then.
     pub fn newest_of_devices(&self, start_us: i64) -> impl Iterator<Item = Reading> + use<> {
-        let newest = self.tiles::<Devices>(i64::MIN).next().map(|it| it.0).unwrap_or_default();
+        let newest = self.tiles::<Devices>(i64::MIN).next().map_or_default(|it| it.0);
         newest.into_iter().map(|it| it.reading).filter(move |it| it.at_us >= start_us)
     }
 

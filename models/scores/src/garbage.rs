@@ -6,16 +6,16 @@ use fuzz::{Said, Target, at_the_door};
 
 fn scores(input: &[u8]) -> Said {
     let scores: OldScores = postcard::from_bytes(input).map_err(at_the_door)?;
-    let bytes = postcard::to_stdvec(&scores).unwrap();
+    let bytes = postcard::to_vec(&scores).unwrap();
     let again: OldScores = postcard::from_bytes(&bytes).unwrap();
-    assert!(postcard::to_stdvec(&again).unwrap() == bytes);
+    assert!(postcard::to_vec(&again).unwrap() == bytes);
     Ok(())
 }
 
 fn views(input: &[u8]) -> Said {
     let views: Views = postcard::from_bytes(input).map_err(at_the_door)?;
     assert_eq!(
-        postcard::from_bytes::<Views>(&postcard::to_stdvec(&views).unwrap()).as_ref(),
+        postcard::from_bytes::<Views>(&postcard::to_vec(&views).unwrap()).as_ref(),
         Ok(&views)
     );
     Ok(())
@@ -40,13 +40,11 @@ fn stored_scores_are_read_or_refused() {
         });
     }
     let examples = [scores, OldScores::default()];
-    let examples = examples.iter().map(|scores| postcard::to_stdvec(scores).unwrap());
+    let examples = examples.iter().map(|scores| postcard::to_vec(scores).unwrap());
     Target::new("stored scores", self::scores).taking(examples).run();
 }
 
 #[test]
 fn stored_views_are_read_or_refused() {
-    Target::new("stored views", views)
-        .taking([postcard::to_stdvec(&Views::default()).unwrap()])
-        .run();
+    Target::new("stored views", views).taking([postcard::to_vec(&Views::default()).unwrap()]).run();
 }

@@ -138,12 +138,12 @@ mod tests {
                 want.insert((resident.to_owned(), model.to_owned()), record);
             }
         }
-        let bytes = postcard::to_stdvec(&scores).unwrap();
+        let bytes = postcard::to_vec(&scores).unwrap();
         let again: OldScores = postcard::from_bytes(&bytes).unwrap();
         // A snapshot of an older program has the reasons, too.
-        let older: OldScores = postcard::from_bytes(&postcard::to_stdvec(&want).unwrap()).unwrap();
+        let older: OldScores = postcard::from_bytes(&postcard::to_vec(&want).unwrap()).unwrap();
         for scores in [&scores, &again, &older] {
-            assert_eq!(postcard::to_stdvec(scores).unwrap(), bytes);
+            assert_eq!(postcard::to_vec(scores).unwrap(), bytes);
             let models: Vec<&str> = scores.of("r1").map(|score| score.model()).collect();
             assert_eq!(models, ["fall_risk", "subsidy"]);
             assert_eq!(scores.of("r3").count(), 0);

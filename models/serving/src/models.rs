@@ -223,8 +223,8 @@ impl Models {
         Ok(Loaded {
             sha256: schema::hex::decode32(&lazy.digests.model).unwrap_or_default(),
             sha256_hex: lazy.digests.model.clone(),
-            rules: view.as_ref().map(|view| RowRules::of(&lazy.manifest, view)).unwrap_or_default(),
-            wording: view.as_deref().map(Wording::of).unwrap_or_default(),
+            rules: view.as_ref().map_or_default(|view| RowRules::of(&lazy.manifest, view)),
+            wording: view.as_deref().map_or_default(Wording::of),
             runs: Runs::default(),
             lazy,
             view,

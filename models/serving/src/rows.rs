@@ -67,8 +67,7 @@ impl Models {
             let given = given.as_ref().map_err(Clone::clone);
             let added = given.and_then(|given| rows.add_given(state, loaded, key, given));
             let entity = key.filter(|_| matches!(added, Ok(true)));
-            rows.groups
-                .push(entity.map(|it| self.groups().of(state, loaded, it)).unwrap_or_default());
+            rows.groups.push(entity.map_or_default(|it| self.groups().of(state, loaded, it)));
             rows.departed.push(entity.map(|it| state.is_vacated(view.entity(), it)));
             rows.refused.extend(added.err().map(|error| (at, error)));
             if rows.features.values.len() == from {

@@ -98,7 +98,7 @@ proptest! {
         let forest = Forest::new(&trees, 1, WIDTH).unwrap();
         let mut together = vec![0.0; 70];
         forest.fold_rows(&rows, &mut together, |sum, value| *sum += value);
-        for (row, sum) in rows.chunks_exact(WIDTH).zip(together) {
+        for (row, sum) in rows.as_chunks::<WIDTH>().0.iter().zip(together) {
             let mut alone = [0.0];
             forest.fold_row(row, &mut alone, |sum, value| *sum += value);
             prop_assert_eq!(alone[0].to_bits(), sum.to_bits());

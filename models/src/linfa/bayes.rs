@@ -30,7 +30,7 @@ struct ClassInfo {
 pub(super) fn fit(standard: &Standard, classes: usize, of_row: &[usize]) -> Result<Body, Error> {
     let dataset = Dataset::new(standard.records.clone(), Array1::from_vec(of_row.to_vec()));
     let fitted = GaussianNb::params().fit(&dataset).map_err(failed)?;
-    let bytes = postcard::to_stdvec(&fitted).map_err(failed)?;
+    let bytes = postcard::to_vec(&fitted).map_err(failed)?;
     let fitted: Fitted = postcard::from_bytes(&bytes).map_err(failed)?;
     let (mut priors, mut means, mut variances) = (Vec::new(), Vec::new(), Vec::new());
     for class in 0..classes {

@@ -67,7 +67,7 @@ pub(super) fn bayes_logits(
         for (feature, value) in row.iter().enumerate() {
             let (mean, variance) = (means[at + feature], variances[at + feature]);
             let off = f64::from(*value) - mean;
-            sum -= 0.5 * ((2.0 * std::f64::consts::PI * variance).ln() + off * off / variance);
+            sum -= 0.5 * (std::f64::consts::TAU * variance).ln() + 0.5 * (off * off / variance);
         }
         *logit = sum;
     }

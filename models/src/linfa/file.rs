@@ -57,7 +57,7 @@ fn wrong(reason: &str) -> Error {
 
 pub(super) fn write(stored: &Stored) -> Result<Vec<u8>, Error> {
     let mut bytes = [MAGIC.as_slice(), &[FILE_VERSION]].concat();
-    let body = postcard::to_stdvec(stored).map_err(|error| wrong(&error.to_string()))?;
+    let body = postcard::to_vec(stored).map_err(|error| wrong(&error.to_string()))?;
     bytes.extend_from_slice(&body);
     let digest = sha256(&bytes);
     bytes.extend_from_slice(&digest);

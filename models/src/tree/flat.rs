@@ -179,8 +179,8 @@ impl Forest {
         if !self.nan_left.is_empty() && row.iter().any(|value| value.is_nan()) {
             return self.fold_row_with_nan(row, sums, add);
         }
-        let mut groups = self.trees.chunks_exact(LANES);
-        for group in &mut groups {
+        let (groups, rest) = self.trees.as_chunks::<LANES>();
+        for group in groups {
             let nodes: [&[Node]; LANES] =
                 std::array::from_fn(|lane| &self.nodes[group[lane].start..group[lane].end]);
             let depth = group.iter().map(|tree| tree.depth).max().unwrap_or(0);
@@ -190,7 +190,7 @@ impl Forest {
                 self.add_leaf(tree, at, sums, &add);
             }
         }
-        for tree in groups.remainder() {
+        for tree in rest {
             let nodes = &self.nodes[tree.start..tree.end];
             let mut at = [ROOT];
             walk(tree.depth, &mut at, |_, at| step(nodes, at, row));

@@ -275,7 +275,7 @@ fn a_forest_gives_the_share_of_its_trees() {
     assert_eq!(data.ask(&scored, "probabilities"), data.ask(&model, "probabilities"));
     let other =
         fit(Family::Forest, &data.table(Family::Forest), &Settings { seed: 1, ..settings() });
-    assert!(other.unwrap() != model);
+    assert_ne!(other.unwrap(), model);
 }
 
 #[test]

@@ -68,7 +68,7 @@ impl Repository {
     }
 
     pub(crate) fn put_segment(&self, name: SegmentName, segment: &Segment) -> Result<()> {
-        let content = postcard::to_stdvec(segment);
+        let content = postcard::to_vec(segment);
         let content = content.map_err(|error| BackupError::Refused(error.to_string()))?;
         self.put(LOG, &name.to_string(), &content).map(drop)
     }

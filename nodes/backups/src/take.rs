@@ -71,7 +71,7 @@ impl Node {
                 && old.history.iter().all(|piece| upload.present.contains(&piece.object))
         });
         let after = base.map_or(0, |(old, _)| old.index);
-        let mut history = base.map(|(_, old)| old.history.clone()).unwrap_or_default();
+        let mut history = base.map_or_default(|(_, old)| old.history.clone());
         history.extend(self.put_history(&mut upload, after, at.index)?);
         if warehouse.moved_files()? != moved {
             return Err(retry("the lake has changed meanwhile"));

@@ -1,5 +1,7 @@
 //! What can go wrong between a district, the bucket and a city.
 
+use std::convert::Infallible;
+
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
@@ -13,7 +15,9 @@ pub enum Error {
     #[error(transparent)]
     Vault(#[from] replica::identities::Error),
     #[error("a message of another district cannot be read: {0}")]
-    Encoding(#[from] postcard::Error),
+    Decoding(#[from] postcard::DeserializerError<postcard::UnexpectedEnd, Infallible>),
+    #[error("a message to another district cannot be written: {0}")]
+    Encoding(#[from] postcard::SerializerError<Infallible, Infallible>),
     #[error("{0}")]
     Refused(String),
 }

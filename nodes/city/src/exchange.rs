@@ -219,6 +219,6 @@ impl Exchange {
             return Ok(Some(parcel.clone()));
         }
         let person = Person::read(&state, unlock(&self.replica, &state)?.as_ref(), resident)?;
-        Parcel::seal(id, key, postcard::to_stdvec(&person)?).map(Some)
+        Parcel::seal(id, key, postcard::to_vec(&person)?).map(Some)
     }
 }

@@ -95,7 +95,7 @@ impl Mail {
 
     /// It opens only at the same path.
     pub(crate) fn seal(&self, key: &Vault, path: &str) -> Result<Vec<u8>> {
-        Ok(key.encrypt(path, postcard::to_extend(self, vec![FORMAT])?)?)
+        Ok(key.encrypt(path, postcard::serialize_with_flavor(self, vec![FORMAT])?)?)
     }
 
     pub(crate) fn open(key: &Vault, path: &str, content: &[u8]) -> Result<Self> {

@@ -26,8 +26,7 @@ fn files(snapshot: &Snapshot) -> BTreeSet<String> {
 
 impl RegionSync {
     pub(crate) async fn follow(&mut self, replica: &Replica) -> Result<()> {
-        let current =
-            replica.warehouse().city().map(|it| files(&it.snapshot())).unwrap_or_default();
+        let current = replica.warehouse().city().map_or_default(|it| files(&it.snapshot()));
         if current == self.stored || !replica.raft().is_leader() {
             return Ok(());
         }

@@ -34,7 +34,7 @@ pub(crate) fn grouped(command: Command) -> Command {
     for (heading, names) in GROUPS {
         let _ = writeln!(list, "{heading}:");
         for each in names.split(' ').filter_map(|name| command.find_subcommand(name)) {
-            let about = each.get_about().map(ToString::to_string).unwrap_or_default();
+            let about = each.get_about().map_or_default(ToString::to_string);
             let mut line = format!("  {:NAME_WIDTH$}", each.get_name());
             for word in about.split(' ') {
                 if line.len() + word.len() > LINE_WIDTH {

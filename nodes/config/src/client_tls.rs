@@ -2,8 +2,6 @@
 
 use crate::Tls;
 use std::path::Path;
-use std::sync::Arc;
-use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
@@ -41,7 +39,7 @@ pub(crate) fn client_config(tls: &Tls) -> Result<ClientConfig, TlsError> {
     for certificate in certificates(&tls.ca, tls.ca_pem.as_deref())? {
         roots.add(certificate).map_err(|error| wrong(error.to_string()))?;
     }
-    let config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+    let config = ClientConfig::builder_with_provider(tls::provider())
         .with_safe_default_protocol_versions()
         .map_err(|error| wrong(error.to_string()))?
         .with_root_certificates(roots);

@@ -17,8 +17,9 @@ pub fn serve<J: Job>() -> io::Result<()> {
     }
     let job: J = frames::receive(input)?;
     let files = (0..header.files).map(|_| frames::read(input)).collect::<Result<_, _>>()?;
-    let output = BufWriter::new(io::stdout());
-    postcard::to_io(&job.run(files), output).map_err(io::Error::other)?.flush()
+    let mut output = BufWriter::new(io::stdout());
+    schema::stream::write(&mut output, &job.run(files))?;
+    output.flush()
 }
 
 /// The process ends with its node, is the OOM killer's first choice, and leaves no core file.

@@ -21,11 +21,11 @@ pub fn read(from: &mut impl Read) -> io::Result<Vec<u8>> {
 
 /// Writes a value as one frame, without a copy of it in memory.
 pub fn send(to: impl Write, value: &impl Serialize) -> io::Result<()> {
-    let size = postcard::ser_flavors::Size::default();
-    let length: usize = postcard::serialize_with_flavor(value, size).map_err(io::Error::other)?;
+    let length = postcard::serialized_size(value).map_err(io::Error::other)?;
     let mut to = BufWriter::with_capacity(BUFFER_BYTES.min(length + size_of::<usize>()), to);
     to.write_all(&length.to_le_bytes())?;
-    postcard::to_io(value, &mut to).map_err(io::Error::other)?.flush()
+    schema::stream::write(&mut to, value)?;
+    to.flush()
 }
 
 pub fn receive<T: DeserializeOwned>(from: &mut impl Read) -> io::Result<T> {

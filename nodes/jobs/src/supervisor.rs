@@ -19,8 +19,8 @@ const STDERR_BYTES_MAX: u64 = 64 << 10;
 /// Blocks until the child has ended.
 pub fn run<J: Job>(job: &J, files: &[&[u8]], limits: Limits) -> Result<J::Output, Error> {
     let header = Header { limits, keeps_priority: priority::is_kept(), files: files.len() };
-    let header = postcard::to_stdvec(&header).map_err(io::Error::other)?;
-    let job = postcard::to_stdvec(job).map_err(io::Error::other)?;
+    let header = postcard::to_vec(&header).map_err(io::Error::other)?;
+    let job = postcard::to_vec(job).map_err(io::Error::other)?;
     let memory_bytes = limits.memory_bytes();
     let mut child = command::<J>()?.spawn()?;
     let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());

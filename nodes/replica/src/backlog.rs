@@ -156,7 +156,7 @@ impl Held {
             return Ok(());
         }
         // Serialising plain data into memory cannot fail.
-        let stored = postcard::to_stdvec(&waiting).unwrap_or_default();
+        let stored = postcard::to_vec(&waiting).unwrap_or_default();
         self.overflow.push(&stored).map_err(|why| Full { waiting, why })
     }
 

@@ -25,7 +25,7 @@ pub async fn needs(replica: &Replica) -> Result<BTreeMap<u32, Vec<&'static str>>
             needs.entry(key).or_default().extend(parts.iter().filter(|it| it.1 > 0).map(|it| it.0));
         }
     }
-    let own = replica.settings().data_keys.as_ref().map(Keyring::numbers).unwrap_or_default();
+    let own = replica.settings().data_keys.as_ref().map_or_default(Keyring::numbers);
     if let Some(RootSecret::Wrapped(frames)) =
         replica.machine().read().registers().identities.root()
     {

@@ -108,7 +108,7 @@ pub(crate) fn repeat(
         }
         let stays = match state.erasures().get(&erasure.key) {
             Some(known) if known.time_us >= erasure.time_us => continue,
-            known => known.map(Erasure::open_stays).unwrap_or_default(),
+            known => known.map_or_default(Erasure::open_stays),
         };
         let own = warehouse.subject(&erasure.key, &stays)?.own;
         apply(state, Command::Erase(Box::new(Erasure { own, ..erasure.clone() })))?;

@@ -167,7 +167,7 @@ mod tests {
 
     fn scanned(state: &State, scan: FeatureScan) -> Vec<FeatureRow> {
         let (mut rows, next) = feature_page(state, scan);
-        rows.extend(next.map(|next| scanned(state, next)).unwrap_or_default());
+        rows.extend(next.map_or_default(|next| scanned(state, next)));
         rows
     }
 

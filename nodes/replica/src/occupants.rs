@@ -75,7 +75,7 @@ pub fn of_case(
 /// The others in a resident's home, without restricted people, and how many are left out.
 pub fn housemates(state: &State, resident_key: &str) -> (Vec<Occupant>, u64) {
     let home = state.homes().dwelling_of_resident(resident_key);
-    let mut keys = home.map(|home| state.population().occupants(home)).unwrap_or_default();
+    let mut keys = home.map_or_default(|home| state.population().occupants(home));
     keys.retain(|key| *key != resident_key && !state.is_restricted(key));
     describe(state, &keys)
 }

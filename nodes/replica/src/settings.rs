@@ -108,7 +108,7 @@ impl Settings {
             flush_stall_ms: self.raft.flush_stall_ms,
             disk_reserve_bytes: disk_reserve_bytes(self.raft.disk_reserve_mib),
             dial: self.raft.dial.clone(),
-            contact: own.map(|own| own.grpc.clone()).unwrap_or_default(),
+            contact: own.map_or_default(|own| own.grpc.clone()),
             empty_log_waits: true,
             tls: self.peers.clone(),
             keyring: self.keyring.clone(),

@@ -2,7 +2,7 @@
 //! made from the seed and the entity alone, so entities can be made in any order and any number.
 
 use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::{RngCore, SeedableRng};
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
 /// What a stream belongs to. The numbers are part of every seed's meaning: new ones go last.
 #[derive(Clone, Copy, Debug)]
@@ -37,8 +37,10 @@ pub(super) struct Dice(ChaCha8Rng);
 impl Dice {
     pub(super) fn new(seed: u64, realm: Realm, index: u64, part: u64) -> Self {
         let mut key = [0; 32];
-        for (place, word) in key.chunks_exact_mut(8).zip([seed, realm as u64, index, part]) {
-            place.copy_from_slice(&word.to_le_bytes());
+        for (place, word) in
+            key.as_chunks_mut::<8>().0.iter_mut().zip([seed, realm as u64, index, part])
+        {
+            *place = word.to_le_bytes();
         }
         Self(ChaCha8Rng::from_seed(key))
     }

@@ -142,8 +142,9 @@ fn shows<'a>(home: &Home, hazard: &Hazard, of: &dyn Fn(Device) -> Vec<&'a Arriva
             );
         }
         Trouble::SmokeNuisance => {
-            assert!(
-                of(Device::Smoke).iter().filter(|each| each.event.kind == "smoke").count() == 1
+            assert_eq!(
+                of(Device::Smoke).iter().filter(|each| each.event.kind == "smoke").count(),
+                1
             );
         }
         Trouble::Inactivity => {

@@ -313,7 +313,7 @@ pub(super) fn place_of(bytes: &[u8]) -> Option<u32> {
 
 fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     // Serialising plain data into memory cannot fail; an empty command is refused on the way in.
-    postcard::to_extend(value, vec![COMMAND_VERSION]).unwrap_or_default()
+    postcard::serialize_with_flavor(value, vec![COMMAND_VERSION]).unwrap_or_default()
 }
 
 fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, UnknownCommand> {

@@ -417,9 +417,9 @@ mod tests {
         assert!(order.iter().eq((from..2 * STRETCH as u128 + 5).chain([7])));
         assert_eq!((order.len, order.iter().count()), (STRETCH + 3, STRETCH + 3));
         assert!(copy.iter().eq(0..2 * STRETCH as u128 + 5));
-        let bytes = postcard::to_stdvec(&order).unwrap();
+        let bytes = postcard::to_vec(&order).unwrap();
         let dedup: Dedup = postcard::from_bytes(&bytes).unwrap();
         assert!(dedup.order.iter().eq(order.iter()));
-        assert_eq!(postcard::to_stdvec(&dedup).unwrap(), bytes);
+        assert_eq!(postcard::to_vec(&dedup).unwrap(), bytes);
     }
 }

@@ -36,7 +36,7 @@ pub(crate) fn claims_reading<'a>(
     };
     let household = resident.and_then(|it| rows.text("resident", it, "household_id"));
     let household = household.or(matches!(table, "household" | "household_value").then_some(key));
-    let members = household.map(|it| rows.homes().residents_of_household(it)).unwrap_or_default();
+    let members = household.map_or_default(|it| rows.homes().residents_of_household(it));
     for person in resident.into_iter().chain(members) {
         let waiting = claims.of(person).filter(|claim| claim.state == ClaimState::Waiting);
         ids.extend(waiting.map(|claim| claim.id.as_str()));

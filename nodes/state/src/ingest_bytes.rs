@@ -20,11 +20,11 @@ pub fn encode(events: &[EventRef<'_>]) -> Vec<u8> {
         positions.filter_map(|(at, event)| Some((at, event.samples.as_ref()?))).collect();
     if !samples.is_empty() {
         bytes.extend_from_slice(&[COMMAND_VERSION, INGEST_SAMPLES]);
-        return postcard::to_extend(&(events, samples), bytes).unwrap_or_default();
+        return postcard::serialize_with_flavor(&(events, samples), bytes).unwrap_or_default();
     }
     bytes.extend_from_slice(&[COMMAND_VERSION, INGEST_EVENTS]);
     // Serialising plain data into memory cannot fail; an empty command is refused on the way in.
-    postcard::to_extend(events, bytes).unwrap_or_default()
+    postcard::serialize_with_flavor(events, bytes).unwrap_or_default()
 }
 
 /// The events of the command; nothing where it is another command.
@@ -228,7 +228,7 @@ mod tests {
             at in any::<prop::sample::Index>(),
             byte in any::<u8>(),
         ) {
-            let whole = postcard::to_stdvec(&events).unwrap();
+            let whole = postcard::to_vec(&events).unwrap();
             let at = at.index(whole.len());
             let mut changed = whole.clone();
             changed[at] = byte;

@@ -94,7 +94,7 @@ mod tests {
     fn a_command_that_has_no_level_is_written_by_nobody() {
         let count = COMMAND_COUNT;
         let at = |place: u32| {
-            let mut bytes = postcard::to_extend(&place, vec![COMMAND_VERSION]).unwrap();
+            let mut bytes = postcard::serialize_with_flavor(&place, vec![COMMAND_VERSION]).unwrap();
             // Empty texts and zeros, whatever it holds.
             bytes.resize(256, 0);
             bytes

@@ -29,7 +29,7 @@ fn finding_counts(state: &mut State, at: At, raise: &Raise) -> bool {
     }
     let home = features.find(EntityKind::Dwelling, &raise.dwelling);
     let home = home.filter(|_| rules::pauses::is_stillness(conditions, &raise.kind));
-    let finding = home.and_then(|it| Some((it as u32, postcard::to_stdvec(raise).ok()?)));
+    let finding = home.and_then(|it| Some((it as u32, postcard::to_vec(raise).ok()?)));
     let Some(finding) = finding else { return true };
     let (directory, mut verdicts) =
         (Directory { rows: &registers.rows, store: features }, Vec::new());

@@ -3,7 +3,7 @@
 
 use features::{FeatureVector, Status};
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use registers::{FeedRow, FeedSpec, ToldRow};
 use schema::table::{Cell, encode_row};
 use schema::{At, RowSource, civil};

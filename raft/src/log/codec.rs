@@ -144,7 +144,7 @@ fn pack(payload: &Payload) -> Result<(u8, Bytes)> {
         Payload::Blank => (BLANK, Bytes::new()),
         Payload::Normal(batch) => (NORMAL, batch.as_bytes().clone()),
         Payload::Membership(membership) => {
-            let bytes = postcard::to_stdvec(membership).map_err(Error::other)?;
+            let bytes = postcard::to_vec(membership).map_err(Error::other)?;
             (MEMBERSHIP, bytes.into())
         }
     })

@@ -1,7 +1,6 @@
 //! Versioned bodies.
 
 use bytes::Bytes;
-use postcard::ser_flavors::Size;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tonic::Status;
@@ -45,8 +44,8 @@ pub(crate) enum Kind {
 
 pub(crate) fn pack<T: Serialize>(kind: Kind, body: &T) -> Result<Frame, Status> {
     // Measured first: a buffer that grows would move the entries that it holds already.
-    let body = postcard::serialize_with_flavor(body, Size::default())
-        .and_then(|size| postcard::to_io(body, Vec::with_capacity(size)))
+    let body = postcard::serialized_size(body)
+        .and_then(|size| postcard::serialize_with_flavor(body, Vec::with_capacity(size)))
         .map_err(|e| Status::internal(format!("cannot write a message: {e}")))?;
     Ok(plain(kind, body.into()))
 }

@@ -11,15 +11,15 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{RPCTypes, RaftNetworkFactory, RaftNetworkV2};
-use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 
 use super::channel::{Client, Lane, Peers};
 use super::frame::{Kind, pack, unpack};
+use super::messages::{AppendReply, BallotReply, BallotRequest};
 use super::proto::Frame;
 use super::receipts::Receipts;
 use super::send::send_snapshot;
@@ -31,21 +31,6 @@ use crate::types::{Snapshot, Types, Vote};
 
 /// Calls in a row that may run out of time before the connection is made anew.
 const TIMEOUTS_MAX: u32 = 5;
-
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(bound = "")]
-pub(super) enum BallotRequest {
-    Vote(VoteRequest<Types>),
-    PreVote(VoteRequest<Types>),
-    Transfer(TransferLeaderRequest<Types>),
-}
-
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(bound = "")]
-pub(super) enum BallotReply {
-    Vote(VoteResponse<Types>),
-    Transfer(TransferLeaderResponse<Types>),
-}
 
 /// Makes links.
 #[derive(Debug)]
@@ -190,7 +175,7 @@ impl RaftNetworkV2<Types> for Link {
         &mut self,
         rpc: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
         // A heartbeat says which entry this node has, as far as the leader knows.
         self.receipts.note(self.target, rpc.vote, rpc.prev_log_id);
         let frame = pack(Kind::Append, &rpc).map_err(|s| broken(&s))?;
@@ -199,11 +184,16 @@ impl RaftNetworkV2<Types> for Link {
                 client.append(frame).await
             })
             .await?;
-        let reply = unpack(Kind::AppendReply, reply).map_err(|s| broken(&s))?;
-        if let (AppendEntriesResponse::Conflict, Some(lacks)) = (&reply, rpc.prev_log_id) {
-            self.receipts.check(self.target, rpc.vote, lacks)?;
-        }
-        Ok(reply)
+        Ok(match unpack(Kind::AppendReply, reply).map_err(|s| broken(&s))? {
+            AppendReply::Success => Ok(rpc.entries.last().map(|it| it.log_id).or(rpc.prev_log_id)),
+            AppendReply::PartialSuccess(last) => Ok(last),
+            AppendReply::Conflict => {
+                let log_id = rpc.prev_log_id.ok_or_else(unexpected)?;
+                self.receipts.check(self.target, rpc.vote, log_id)?;
+                Err(AppendError::Conflict { log_id, hint: None })
+            }
+            AppendReply::HigherVote(vote) => Err(AppendError::HigherVote(vote)),
+        })
     }
 
     fn stream_append<S>(
@@ -212,7 +202,7 @@ impl RaftNetworkV2<Types> for Link {
         option: RPCOption,
     ) -> BoxFuture<
         '_,
-        Result<BoxStream<'_, Result<StreamAppendResult<Types>, RPCError<Types>>>, RPCError<Types>>,
+        Result<BoxStream<'_, Result<AppendResult<Types>, RPCError<Types>>>, RPCError<Types>>,
     >
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin + 'static,
@@ -234,7 +224,7 @@ impl RaftNetworkV2<Types> for Link {
         let _in_flight = self.pace.vote_requested(self.target);
         // The voter may have to flush an append first, and then its vote.
         let ttl = option.hard_ttl() + 2 * self.append_timeout;
-        match self.ballot(RPCTypes::Vote, BallotRequest::Vote(rpc), ttl).await? {
+        match self.ballot(RPCTypes::Vote, BallotRequest::Vote(rpc.into()), ttl).await? {
             BallotReply::Vote(reply) => Ok(reply),
             BallotReply::Transfer(_) => Err(unexpected()),
         }
@@ -248,7 +238,7 @@ impl RaftNetworkV2<Types> for Link {
         if !self.pace.may_pre_vote(self.target) {
             return Err(NetworkError::from_string("the last election is still under way").into());
         }
-        let request = BallotRequest::PreVote(rpc);
+        let request = BallotRequest::PreVote(rpc.into());
         match self.ballot(RPCTypes::Vote, request, option.hard_ttl()).await? {
             BallotReply::Vote(reply) => Ok(reply),
             BallotReply::Transfer(_) => Err(unexpected()),

@@ -6,6 +6,7 @@ mod frame;
 mod incoming;
 mod line;
 mod link;
+mod messages;
 mod net;
 mod receipts;
 mod receive;

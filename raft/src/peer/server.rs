@@ -16,7 +16,7 @@ use super::CommitNotices;
 use super::channel::{CONNECTION_WINDOW_BYTES, Peers, STREAM_WINDOW_BYTES, contact};
 use super::frame::{Kind, open, pack, plain, unpack};
 use super::incoming::Incoming;
-use super::link::{BallotReply, BallotRequest};
+use super::messages::{AppendReply, BallotReply, BallotRequest};
 use super::net::{TcpListener, incoming};
 use super::proto::Frame;
 use super::proto::peer_server::{Peer, PeerServer};
@@ -156,7 +156,7 @@ impl Peer for Service {
     async fn append(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let rpc = unpack_append(request.into_inner())?;
         let reply = self.core.append_entries(rpc).await.map_err(stopped)?;
-        Ok(self.reply(pack(Kind::AppendReply, &reply)?))
+        Ok(self.reply(pack(Kind::AppendReply, &AppendReply::from(reply))?))
     }
 
     async fn append_stream(
@@ -178,19 +178,20 @@ impl Peer for Service {
             }
         });
         let replies = self.core.stream_append(requests).map(|reply| {
-            let reply: StreamAppendResult<Types> = reply.map_err(stopped)?;
+            let reply: StreamAppendResult<Types> = reply.map_err(stopped)?.map_err(Into::into);
             pack(Kind::AppendStreamReply, &reply)
         });
         Ok(self.reply::<Frames>(Box::pin(replies)))
     }
 
     async fn ballot(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        let own = self.core.metrics().borrow_watched().vote;
         let reply = match unpack(Kind::Ballot, request.into_inner())? {
             BallotRequest::Vote(rpc) => {
-                BallotReply::Vote(self.core.vote(rpc).await.map_err(stopped)?)
+                BallotReply::Vote(self.core.vote(rpc.into_request(own)).await.map_err(stopped)?)
             }
             BallotRequest::PreVote(rpc) => {
-                BallotReply::Vote(self.core.pre_vote(rpc).await.map_err(stopped)?)
+                BallotReply::Vote(self.core.pre_vote(rpc.into_request(own)).await.map_err(stopped)?)
             }
             BallotRequest::Transfer(rpc) => {
                 // All nodes are told; only the chosen one could not go on.

@@ -9,7 +9,7 @@ use futures::{Stream, StreamExt};
 use openraft::RPCTypes;
 use openraft::base::BoxStream;
 use openraft::errors::{NetworkError, RPCError};
-use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, StreamAppendResult};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
 use tonic::{Status, Streaming};
@@ -23,7 +23,7 @@ use crate::types::Types;
 /// A transfer without progress for so long is given up.
 pub(super) const STALL: Duration = Duration::from_secs(30);
 
-type Answer = Result<StreamAppendResult<Types>, RPCError<Types>>;
+type Answer = Result<AppendResult<Types>, RPCError<Types>>;
 
 /// Answers that are outstanding on one stream.
 struct Outstanding {
@@ -116,12 +116,12 @@ where
         let mut answer = next_answer(&mut state).await?;
         match &answer {
             Ok(Ok(last)) => link.receipts.note(link.target, leader, *last),
-            Ok(Err(StreamAppendError::Conflict(lacks))) => {
+            Ok(Err(AppendError::Conflict { log_id: lacks, .. })) => {
                 if let Err(lost) = link.receipts.check(link.target, leader, *lacks) {
                     answer = Err(lost);
                 }
             }
-            Ok(Err(StreamAppendError::HigherVote(_))) | Err(_) => {}
+            Ok(Err(AppendError::HigherVote(_))) | Err(_) => {}
         }
         if let Err(RPCError::Timeout(_)) = &answer {
             link.forget(Lane::Append);
@@ -140,7 +140,8 @@ async fn next_answer(state: &mut Outstanding) -> Option<Answer> {
             Ok(Ok(Some(frame))) => {
                 state.received += 1;
                 state.answered.add_permits(1);
-                return Some(unpack(Kind::AppendStreamReply, frame).map_err(|s| broken(&s)));
+                let reply = unpack::<StreamAppendResult<Types>>(Kind::AppendStreamReply, frame);
+                return Some(reply.map(|it| it.map_err(Into::into)).map_err(|s| broken(&s)));
             }
             Ok(Ok(None)) if state.sent.requests.load(Ordering::Relaxed) > state.received => {
                 return Some(Err(

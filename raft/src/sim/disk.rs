@@ -244,7 +244,7 @@ fn written(entry: &Entry) -> Written {
         Payload::Normal(batch) => digest.update(batch.as_bytes()),
         Payload::Membership(membership) => {
             // A membership that cannot be written has no digest of its own.
-            digest.update(&postcard::to_stdvec(membership).unwrap_or_default());
+            digest.update(&postcard::to_vec(membership).unwrap_or_default());
         }
     }
     Written {

@@ -49,7 +49,7 @@ pub(super) fn write(
     head: &Head,
     frozen: Frozen,
 ) -> io::Result<Draft> {
-    let head = postcard::to_stdvec(head).map_err(io::Error::other)?;
+    let head = postcard::to_vec(head).map_err(io::Error::other)?;
     let sealing = Writer::new(Draft::create(dir)?, keyring, CONTEXT)?;
     let mut body = BlockWriter::new(BufWriter::with_capacity(BUFFER_BYTES, sealing), &head)?;
     frozen(&mut crate::space::SpaceGuard::new(&mut body, dir))?;

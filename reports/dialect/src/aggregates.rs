@@ -295,8 +295,7 @@ fn own(inputs: &mut Inputs<'_, '_>, call: Call<'_>) -> Result<String> {
         call.arguments.into_iter().map(|it| inputs.share(it).name).chain(bound).collect();
     let order =
         if arguments.is_empty() { String::new() } else { order_by(&inputs.keys(call.order)) };
-    let filter =
-        call.filter.map(|it| format!(" FILTER (WHERE {})", inputs.name(it))).unwrap_or_default();
+    let filter = call.filter.map_or_default(|it| format!(" FILTER (WHERE {})", inputs.name(it)));
     Ok(format!(
         "{}({}{}{order}){filter}{}",
         identifier(call.name),
@@ -351,10 +350,8 @@ fn translated(inputs: &mut Inputs<'_, '_>, call: Call<'_>) -> Result<String> {
             format!("string_agg({distinct}{value}, {separator}{order})")
         }
         ("list" | "array_agg", 1) => {
-            let filter = call
-                .filter
-                .map(|it| format!(" FILTER (WHERE {})", inputs.name(it)))
-                .unwrap_or_default();
+            let filter =
+                call.filter.map_or_default(|it| format!(" FILTER (WHERE {})", inputs.name(it)));
             let value = inputs.share(first).name;
             format!("array_agg({distinct}{value}{}){filter}", order_by(&inputs.keys(call.order)))
         }

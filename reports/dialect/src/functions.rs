@@ -113,7 +113,7 @@ fn operator(name: &str, kinds: &[&str]) -> Option<String> {
 
 fn of_time(name: &str, kinds: &[&str], arguments: &[Value]) -> Option<String> {
     let us = |at: u8| format!("CAST(CAST(${at} AS TIMESTAMP(6)) AS BIGINT)");
-    let unit = arguments.first().and_then(string).map(str::to_lowercase).unwrap_or_default();
+    let unit = arguments.first().and_then(string).map_or_default(str::to_lowercase);
     let unit = unit.trim_end_matches('s');
     let is_part = |word: &str| PARTS.split(' ').any(|it| it == word);
     let is_portable = |format: &Value| {

@@ -110,7 +110,7 @@ fn at_most_one(
         conditions(writer, node, left, right)?.into_iter().map(|it| it.right).collect();
     let count = Column::new(format!("count(*) OVER (PARTITION BY {})", names(&keys)), "BIGINT");
     *right = writer.select(right, [right.columns.clone(), vec![count]].concat());
-    let count = right.columns.pop().map(|it| it.name).unwrap_or_default();
+    let count = right.columns.pop().map_or_default(|it| it.name);
     let message = "'More than one row returned by a subquery used as an expression'";
     let failure = if writer.dialect == Dialect::DuckDb {
         format!("error({message})")

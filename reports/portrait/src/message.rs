@@ -55,7 +55,7 @@ impl Of<'_> {
 
     /// As 2026-12-21; empty where there is none.
     fn day(self, column: &str) -> String {
-        self.day_us(column).map(|at_us| day(&Zone::UTC, at_us)).unwrap_or_default()
+        self.day_us(column).map_or_default(|at_us| day(&Zone::UTC, at_us))
     }
 }
 
@@ -133,7 +133,7 @@ pub fn message(
         log_index,
         known_at_us,
         hidden: Vec::new(),
-        source_newest: newest(portrait).map(|at_us| day(zone, at_us)).unwrap_or_default(),
+        source_newest: newest(portrait).map_or_default(|at_us| day(zone, at_us)),
     }
 }
 
@@ -179,7 +179,7 @@ pub fn person(portrait: &Portrait) -> Person {
     let region = portrait.region.clone().unwrap_or_default();
     let called = |code: &str| portrait.names.get(code).cloned().unwrap_or_default();
     let is_above = |code: &&String| **code != region && schema::regions::is_street(code);
-    let street = portrait.names.keys().find(is_above).map(|code| called(code)).unwrap_or_default();
+    let street = portrait.names.keys().find(is_above).map_or_default(|code| called(code));
     Person {
         resident_key: resident.text("resident_key"),
         name: resident.text("name_mask"),
@@ -226,7 +226,7 @@ pub fn health(row: &Row, zone: &Zone) -> PersonHealth {
         hearing: of.int("hearing"),
         cognition: of.int("cognition_score"),
         depression: of.int("dep_score"),
-        updated: of.time("updated").map(|at_us| day(zone, at_us)).unwrap_or_default(),
+        updated: of.time("updated").map_or_default(|at_us| day(zone, at_us)),
     }
 }
 

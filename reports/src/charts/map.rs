@@ -300,7 +300,7 @@ impl Sites {
         };
         for site in self.points.iter().rev() {
             let (at, radius) = (canvas.point(site.at), radius(site));
-            let size = site.size.map(|size| self.notation.short(size)).unwrap_or_default();
+            let size = site.size.map_or_default(|size| self.notation.short(size));
             canvas.drawing.dot(at, radius + 1.0, WHITE);
             canvas.drawing.dot(at, radius, colour(site.kind)).tip(format!("{} {size}", site.label));
             canvas.taken.push((at, (2.0 * radius, 2.0 * radius)));

@@ -124,7 +124,7 @@ pub(super) fn read() -> Dictionary {
         columns: described(lines.columns),
     };
     let tables = entries::<TableLines>(&TABLES);
-    let offices = lists.get("office").map(|list| list.codes.clone()).unwrap_or_default();
+    let offices = lists.get("office").map_or_default(|list| list.codes.clone());
     Dictionary {
         offices: offices.into_iter().map(|code| (code.value, code.zh)).collect(),
         tables: tables.into_iter().map(|(name, lines)| (name, titled(lines))).collect(),

@@ -134,7 +134,7 @@ pub fn referenced_table(table: &Table, at: usize) -> Option<&'static Table> {
 /// Every spelling of the code that a word of a coded column stands for; empty where it stands for itself.
 pub fn spellings(table: &str, name: &str, word: &str) -> Vec<String> {
     let code = column(table, name).and_then(|known| known.code(word));
-    code.map(|code| code.spellings().map(str::to_owned).collect()).unwrap_or_default()
+    code.map_or_default(|code| code.spellings().map(str::to_owned).collect())
 }
 
 /// A department, a paper or whoever else knows something of people, in Chinese; a code that is not known stands for

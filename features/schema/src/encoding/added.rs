@@ -9,7 +9,7 @@ use std::any::type_name;
 
 /// Serde does not say which format it drives, but each has its own type of error.
 fn is_postcard<Error>() -> bool {
-    type_name::<Error>() == type_name::<postcard::Error>()
+    type_name::<Error>().starts_with("postcard::")
 }
 
 pub fn serialize<T: Serialize, S: Serializer>(field: &T, to: S) -> Result<S::Ok, S::Error> {

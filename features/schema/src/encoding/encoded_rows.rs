@@ -175,7 +175,7 @@ mod tests {
         let mut rows: EncodedRows = (0..20).map(row).collect();
         rows.absorb((20..40).map(row).collect());
         rows.push(&row(40));
-        let read: EncodedRows = postcard::from_bytes(&postcard::to_stdvec(&rows).unwrap()).unwrap();
+        let read: EncodedRows = postcard::from_bytes(&postcard::to_vec(&rows).unwrap()).unwrap();
         assert!(read.pieces.len() > 2 && read.len() == 41);
         assert!(read.decoded().eq((0..41).map(row)));
         let even = read.only((0..41).map(|at| at % 2 == 0));

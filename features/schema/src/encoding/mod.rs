@@ -7,4 +7,5 @@ pub mod fixed;
 pub mod hex;
 pub mod row_bytes;
 pub mod shorthand;
+pub mod stream;
 pub mod varint;

@@ -26,8 +26,8 @@ mod tests {
     #[test]
     fn the_bytes_are_those_of_lists() {
         let rows = Rows(vec![vec![], vec![0, 255], vec![7; 300]]);
-        let bytes = postcard::to_stdvec(&rows).unwrap();
-        assert_eq!(bytes, postcard::to_stdvec(&rows.0).unwrap());
+        let bytes = postcard::to_vec(&rows).unwrap();
+        assert_eq!(bytes, postcard::to_vec(&rows.0).unwrap());
         assert_eq!(postcard::from_bytes(&bytes), Ok(rows));
     }
 }

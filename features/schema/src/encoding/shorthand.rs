@@ -371,7 +371,7 @@ mod tests {
                 prop_assert!(table.key == 0 || put(&[&key[..], b"x"].concat()).is_none());
             }
             for (row, brief) in &kept {
-                let stored = postcard::to_extend(row, vec![ROW_VERSION]).unwrap();
+                let stored = postcard::serialize_with_flavor(row, vec![ROW_VERSION]).unwrap();
                 prop_assert_eq!(&expanded(&words, brief), &stored);
                 prop_assert_eq!(encode_row(row).unwrap(), stored);
                 for (column, want) in row.iter().enumerate() {

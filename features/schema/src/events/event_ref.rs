@@ -180,8 +180,8 @@ mod tests {
             attributes: [("a".into(), "b".into()), ("c".into(), String::new())].into(),
             ..Event::default()
         };
-        let bytes = postcard::to_stdvec(&event).unwrap();
-        assert_eq!(postcard::to_stdvec(&EventRef::from(&event)).unwrap(), bytes);
+        let bytes = postcard::to_vec(&event).unwrap();
+        assert_eq!(postcard::to_vec(&EventRef::from(&event)).unwrap(), bytes);
         let read: EventRef<'_> = postcard::from_bytes(&bytes).unwrap();
         assert_eq!(read.to_event(), event);
     }

@@ -10,7 +10,7 @@ const GROUPS_MAX: usize = 5;
 
 /// `徐**`, whatever the name's length.
 pub fn mask_name(name: &str) -> String {
-    name.trim().chars().next().map(|first| format!("{first}**")).unwrap_or_default()
+    name.trim().chars().next().map_or_default(|first| format!("{first}**"))
 }
 
 /// Keeps two characters at each end, so neither county nor birthday.

@@ -218,7 +218,7 @@ fn declare_table(
         has_own_key: key.is_some(),
         role: before.and_then(|it| it.role.clone()),
         region: before.and_then(|it| it.region.clone()),
-        columns: before.map(|it| it.columns.clone()).unwrap_or_default(),
+        columns: before.map_or_default(|it| it.columns.clone()),
     };
     let Some(key) = key.filter(|_| before.is_none()) else { return Ok(table) };
     let (kind, headings) = (ValueType::Text, Vec::new());

@@ -204,7 +204,8 @@ impl Cell {
         match CellRef::from(self) {
             // Writing plain data into memory cannot fail.
             CellRef::List(_) => {
-                *out = postcard::to_extend(self, std::mem::take(out)).unwrap_or_default();
+                *out =
+                    postcard::serialize_with_flavor(self, std::mem::take(out)).unwrap_or_default();
             }
             plain => plain.put(out),
         }

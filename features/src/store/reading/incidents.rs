@@ -17,15 +17,14 @@ pub(super) fn correct(
 ) {
     let start_us = row.zones.start_us(plan.window);
     let query = plan.cases.query(Key::of(asked.key), asked.rows, (start_us, row.as_of_us));
-    let found = query.map(|query| asked.rows.select(&query)).unwrap_or_default();
+    let found = query.map_or_default(|query| asked.rows.select(&query));
     let Some((raised_us, _)) = found.first() else { return };
     let cases: Vec<Case> = found.iter().filter_map(|(_, cells)| Case::of(cells)).collect();
     let series = Topic::named(plan.kind.as_ref(), &store.kinds).and_then(|topic| {
         let demand = store.demands.get((entity, topic, Part::Episodes))?;
         store.series_at((entity, slot?), (topic, Part::Episodes), demand, row.as_of_us)
     });
-    let count =
-        incidents::count(series.map(|it| episodes(&it, start_us)).unwrap_or_default(), &cases);
+    let count = incidents::count(series.map_or_default(|it| episodes(&it, start_us)), &cases);
     let is_partial = matches!(row.statuses[plan.feature], Status::Partial | Status::Unheard);
     let at_us = row.event_times_us[plan.feature].max(*raised_us);
     row.put_of(plan.feature, Some(count as f64), at_us, is_partial);

@@ -20,7 +20,7 @@ fn a_view_leads_back_from_text_and_bytes() {
     let view = view(text).unwrap();
     assert_eq!(view.names().as_ref(), ["doors", "age", "seen"]);
     assert_eq!(FeatureView::parse(&view.to_toml().unwrap()).unwrap(), view);
-    let bytes = postcard::to_stdvec(&view).unwrap();
+    let bytes = postcard::to_vec(&view).unwrap();
     assert_eq!(postcard::from_bytes::<FeatureView>(&bytes).unwrap(), view);
     assert_eq!(view.fingerprint().len(), 64);
 }

@@ -88,7 +88,7 @@ impl Warehouse {
 
     /// How often the child process has ended, and why it last did.
     pub fn restarts(&self) -> Restarts {
-        self.store.supervisor().map(|child| child.restarts()).unwrap_or_default()
+        self.store.supervisor().map_or_default(|child| child.restarts())
     }
 
     /// What [`crate::scrub`] has found wrong with the file.

@@ -96,7 +96,7 @@ static SITE: LazyLock<Fields> = LazyLock::new(|| {
 });
 
 static SCHEMA: LazyLock<SchemaRef> = LazyLock::new(|| {
-    let columns = |table| civil::table(table).map(table_fields).unwrap_or_default();
+    let columns = |table| civil::table(table).map_or_default(table_fields);
     let row_of = |table| DataType::Struct(columns(table));
     let rows_of = |table| list_of(row_of(table));
     let mut fields = columns("resident").to_vec();

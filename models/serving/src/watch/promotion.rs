@@ -16,7 +16,7 @@ const OUTCOMES_MIN: u64 = 100;
 pub async fn may_be_promoted(serving: &Serving, model: &str, version: &str) -> Result<(), String> {
     check_skill(serving, model, version).await?;
     let manifest = manifest_of(serving, model, version).await?;
-    let rules = manifest.map(|manifest| manifest.watch).unwrap_or_default();
+    let rules = manifest.map_or_default(|manifest| manifest.watch);
     let rules = fill(&serving.settings.watch, &rules);
     let seen = serving.host.state().scoring().watched.version(model, version).cloned();
     let objections = objections(&rules, &seen.unwrap_or_default());

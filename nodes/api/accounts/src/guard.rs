@@ -221,8 +221,7 @@ async fn shown(api: &AccountsApi, header: &HeaderValue, end: &End) -> Result<Str
     }
     // With the certificate in the key, a password alone does not reuse a session that had a second factor.
     let leaf = end.certificates.as_deref().and_then(<[_]>::first);
-    let key =
-        digest(&format!("{text}\n{}", leaf.map(|leaf| BASE64.encode(leaf)).unwrap_or_default()));
+    let key = digest(&format!("{text}\n{}", leaf.map_or_default(|leaf| BASE64.encode(leaf))));
     let known = api.guard.signed_in.lock().get(&key).cloned();
     if let Some((token, _)) = known.filter(|(_, until_us)| now(api) < *until_us) {
         let asked = Asked { token: digest(&token), now_us: now(api), ..Asked::default() };

@@ -24,7 +24,7 @@ pub(crate) async fn join_line(api: &AccountsApi, by: By) -> Result<String, Statu
     step(api, AccessStep::IssueJoin(by, join_digest(&authority, &secret))).await?;
     let status = api.replica.raft().status();
     let own = status.members.iter().find(|member| member.id == status.node_id);
-    let own = own.map(member_message).unwrap_or_default().grpc;
+    let own = own.map_or_default(member_message).grpc;
     Ok(format!("{VERSION}.{}.{secret}@{own}", authority.fingerprint()))
 }
 
@@ -62,7 +62,7 @@ pub async fn invite(api: &AccountsApi) -> Result<Invitation, Status> {
         owner: OWNER,
         password: super::first::beside_keys(api)
             .unwrap_or_else(|| api.replica.settings().node.dir.join(FIRST_PASSWORD)),
-        cockpit: own.map(member_message).unwrap_or_default().http,
+        cockpit: own.map_or_default(member_message).http,
         join,
     })
 }

@@ -122,10 +122,7 @@ fn grants(grants: &[Grant], zone: &Zone) -> Vec<GrantEntry> {
     let entry = |grant: &Grant| GrantEntry {
         role: grant.role.clone(),
         regions: grant.area.prefixes().unwrap_or_default().to_vec(),
-        until: grant
-            .ends_us
-            .map(|us| zone.text(us - 1).chars().take(10).collect())
-            .unwrap_or_default(),
+        until: grant.ends_us.map_or_default(|us| zone.text(us - 1).chars().take(10).collect()),
     };
     grants.iter().map(entry).collect()
 }

@@ -98,7 +98,7 @@ async fn ask(
     match query.as_deref() {
         Some("change") => {
             let caller = session(&api, &headers, &from).await;
-            form(&api, CHOOSE_PASSWORD, &caller.map(|it| it.name).unwrap_or_default(), "")
+            form(&api, CHOOSE_PASSWORD, &caller.map_or_default(|it| it.name), "")
         }
         Some("ended") => page(&api, SESSION_ENDED, ""),
         _ => page(&api, "", ""),

@@ -2,7 +2,7 @@
 
 use access::{Phc, Settings, TotpSecret};
 use argon2::Argon2;
-use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
+use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _, phc::PasswordHash};
 use ring::rand::{SecureRandom as _, SystemRandom};
 use std::sync::{Arc, LazyLock};
 use tokio::sync::Semaphore;
@@ -58,9 +58,8 @@ impl Passwords {
 }
 
 fn hash(typed: &str) -> Result<Phc, Status> {
-    let salt = SaltString::encode_b64(&random::<16>()?).map_err(broken)?;
-    let hashed = Argon2::default().hash_password(typed.as_bytes(), &salt).map_err(broken)?;
-    Phc::new(hashed.to_string()).map_err(broken)
+    let hashed = Argon2::default().hash_password_with_salt(typed.as_bytes(), &random::<16>()?);
+    Phc::new(hashed.map_err(broken)?.to_string()).map_err(broken)
 }
 
 /// A new secret for one-time codes, in the forms that authenticator apps read.

@@ -282,7 +282,7 @@ impl Provider {
             }
         }
         at_hand(Duration::MAX).ok_or_else(|| {
-            let why = self.known.lock().tried.clone().map(|(_, why)| why).unwrap_or_default();
+            let why = self.known.lock().tried.clone().map_or_default(|(_, why)| why);
             Status::unavailable(format!("the identity provider does not answer: {why}"))
         })
     }

@@ -278,8 +278,7 @@ fn wanted_account(api: &AccountsApi, asked: &StepAccountRequest) -> Result<Wante
         .collect::<Result<_, _>>()?;
     // An account stays linked to its identity provider.
     let state = api.replica.machine().read();
-    let subject =
-        state.access().account(&asked.name).map(|known| known.subject.clone()).unwrap_or_default();
+    let subject = state.access().account(&asked.name).map_or_default(|known| known.subject.clone());
     Ok(Wanted { name: asked.name.clone(), kind, title: asked.title.clone(), grants, subject })
 }
 

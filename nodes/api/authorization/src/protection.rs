@@ -131,7 +131,7 @@ pub fn describe(missing: &Remembered) -> Vec<Uncovered> {
             Means::Channel => format!("{danger}: no channel reaches {list}"),
         };
         let (acknowledged_by, acknowledged_us) =
-            acknowledgement.clone().map(|it| (it.actor, it.at_us)).unwrap_or_default();
+            acknowledgement.clone().map_or_default(|it| (it.actor, it.at_us));
         let (danger, means) = (danger.clone(), means.as_str().to_owned());
         Uncovered { danger, means, lost, summary, acknowledged_by, acknowledged_us }
     });

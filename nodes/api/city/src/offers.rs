@@ -145,7 +145,7 @@ fn message(offer: Offer, standings: &Standings) -> CityOffer {
         DistrictStanding {
             district: district.clone(),
             state: own.map_or(unanswered, |it| &it.state).to_owned(),
-            reason: own.map(|it| it.reason.clone()).unwrap_or_default(),
+            reason: own.map_or_default(|it| it.reason.clone()),
         }
     });
     let (kind, districts) = (schema::site::word_of(&kind), districts.collect());

@@ -50,7 +50,7 @@ impl<T> Page<T> {
 
     /// The cursor for the next page, made from the last item. Empty on the last page.
     pub fn next_cursor(&self, cursor: impl FnOnce(&T) -> String) -> String {
-        self.items.last().filter(|_| self.left_out > 0).map(cursor).unwrap_or_default()
+        self.items.last().filter(|_| self.left_out > 0).map_or_default(cursor)
     }
 }
 

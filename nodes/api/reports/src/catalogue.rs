@@ -171,7 +171,7 @@ pub(super) fn measures(
         if !matches {
             continue;
         }
-        let (unit, unit_zh) = measure.unit.clone().map(|it| (it.en, it.zh)).unwrap_or_default();
+        let (unit, unit_zh) = measure.unit.clone().map_or_default(|it| (it.en, it.zh));
         found.push(MeasureEntry {
             name: name.clone(),
             title,

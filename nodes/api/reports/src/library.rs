@@ -197,7 +197,7 @@ impl Library {
     }
 
     fn owner(&self, file: &str) -> String {
-        self.packs.installed.get(pack_of(file)).map(|pack| pack.owner.clone()).unwrap_or_default()
+        self.packs.installed.get(pack_of(file)).map_or_default(|pack| pack.owner.clone())
     }
 }
 

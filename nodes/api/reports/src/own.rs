@@ -85,10 +85,10 @@ pub(super) fn schedules(api: &Api) -> Result<ScheduleList, Status> {
             schedule_id: id,
             report_id: report,
             parameters: parameters.into_iter().collect(),
-            schedule: saved.pushed.schedule.map(|it| it.to_string()).unwrap_or_default(),
+            schedule: saved.pushed.schedule.map_or_default(|it| it.to_string()),
             next_us: saved.due_us.unwrap_or_default(),
-            title: title.map(|it| it.en.clone()).unwrap_or_default(),
-            title_zh: title.map(|it| it.zh.clone()).unwrap_or_default(),
+            title: title.map_or_default(|it| it.en.clone()),
+            title_zh: title.map_or_default(|it| it.zh.clone()),
         }
     });
     Ok(ScheduleList { schedules: schedules.collect() })

@@ -200,7 +200,7 @@ fn identify(
         ],
     );
     let last_digits = bank_account.len().checked_sub(4).and_then(|at| bank_account.get(at..));
-    line.account_mask = last_digits.map(|it| format!("****{it}")).unwrap_or_default();
+    line.account_mask = last_digits.map_or_default(|it| format!("****{it}"));
     Ok(payee)
 }
 

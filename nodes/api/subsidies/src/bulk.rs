@@ -135,8 +135,7 @@ fn identify(state: &State, vault: Option<&Vault>, recipient: &Recipient) -> Resu
     let identity =
         |key: &str| vault?.get(identities, key).ok().flatten().filter(|it| !it.document.is_empty());
     let by_number = vault.filter(|_| recipient.document.contains(char::is_numeric));
-    let by_number =
-        by_number.map(|it| it.lookup(identities, &recipient.document)).unwrap_or_default();
+    let by_number = by_number.map_or_default(|it| it.lookup(identities, &recipient.document));
     let is_phone = |key: &&str| {
         identity(key).is_none_or(|it| it.phones.contains(&compact(&recipient.document)))
     };
@@ -199,10 +198,8 @@ pub(super) async fn grant(
         };
         let state = api.replica.machine().read();
         let claims = copy.as_ref().unwrap_or(&state.subsidies().claims);
-        let months = claims
-            .get(&claim_id)
-            .map(|it| crate::dossiers::months(&state, claims, it))
-            .unwrap_or_default();
+        let months =
+            claims.get(&claim_id).map_or_default(|it| crate::dossiers::months(&state, claims, it));
         let payee = identity_of(&api.replica, &state, &application.resident);
         outcomes.push(GrantOutcome {
             month_fen: months

@@ -264,8 +264,7 @@ fn checks_due(state: &State, claim: &Claim) -> (Option<Month>, Option<Month>) {
     let dossier = state.subsidies().claims.dossier(&claim.id);
     let procedure = state.subsidies().entitlements.policy(&claim.policy).map(|it| &it.procedure);
     procedure
-        .map(|it| (dossier.review_due(claim, it), dossier.proof_of_life_due(claim, it)))
-        .unwrap_or_default()
+        .map_or_default(|it| (dossier.review_due(claim, it), dossier.proof_of_life_due(claim, it)))
 }
 
 /// An objection with its answer.
@@ -349,8 +348,8 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
     let subsidies = state.subsidies();
     let policy = subsidies.entitlements.policy(&claim.policy);
     let name = policy.map(|policy| policy.name.zh.clone());
-    let text = |month: Option<Month>| month.map(|month| month.to_string()).unwrap_or_default();
-    let day = |day: Option<Date>| day.map(|day| day.to_string()).unwrap_or_default();
+    let text = |month: Option<Month>| month.map_or_default(|month| month.to_string());
+    let day = |day: Option<Date>| day.map_or_default(|day| day.to_string());
     let look = why_look(state, claim);
     let objections = claim.objections.iter().map(|it| verdict(it.on, it.is_right, &it.reason));
     let (claims, (word, amount_fen, ground)) =
@@ -378,7 +377,7 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         waits_for: undecided
             .and_then(|it| dossier.obstacle(&it.procedure, today(state)))
             .unwrap_or_default(),
-        proposal: proposal.map(ToString::to_string).unwrap_or_default(),
+        proposal: proposal.map_or_default(ToString::to_string),
         proposal_number: proposal.map_or(0, |it| it.number),
         confirmed_by: dossier.confirmed_by.clone(),
         review_due: text(review),

@@ -24,7 +24,7 @@ pub(super) async fn decide(
     Ok(MealDecision {
         pays_fen: outcome.pays_fen,
         subsidy_fen: outcome.subsidy_fen,
-        cause: outcome.cause.map(|cause| cause.as_str().to_owned()).unwrap_or_default(),
+        cause: outcome.cause.map_or_default(|cause| cause.as_str().to_owned()),
         look: outcome.look,
     })
 }

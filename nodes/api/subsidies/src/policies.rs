@@ -149,7 +149,7 @@ pub(super) fn take_up(api: &SubsidiesApi, policy: &str) -> TakeUpCounts {
     let state = api.replica.machine().read();
     let name = |policy: &str| {
         let known = state.subsidies().entitlements.policy(policy);
-        known.map(|policy| policy.name.zh.clone()).unwrap_or_default()
+        known.map_or_default(|policy| policy.name.zh.clone())
     };
     let asked = counts.into_iter().filter(|((_, of), _)| policy.is_empty() || of == policy);
     let counts = asked.map(|((street, policy_id), count)| TakeUp {
@@ -262,7 +262,7 @@ fn of_one(state: &State, resident: &str, due: Due) -> PolicyMatch {
         state: due.matched.as_str().to_owned(),
         amount_fen: due.amount_fen,
         missing: missing.collect(),
-        next_date: due.next_date.map(|day| day.to_string()).unwrap_or_default(),
+        next_date: due.next_date.map_or_default(|day| day.to_string()),
         reasons: outdone.into_iter().chain(reasons).collect(),
         policy_id: due.policy,
         name: due.name,

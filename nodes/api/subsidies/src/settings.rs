@@ -37,7 +37,7 @@ pub(super) fn list(api: &SubsidiesApi) -> DistrictSettings {
     let row = |name: String, value: String, by: Option<&SetBy>| DistrictSetting {
         name,
         value,
-        set_by: by.map(|by| by.actor.clone()).unwrap_or_default(),
+        set_by: by.map_or_default(|by| by.actor.clone()),
         set_us: by.map_or(0, |by| by.time_us),
     };
     let district = state.subsidies().entitlements.district().unwrap_or_default();

@@ -131,8 +131,7 @@ async fn push(
     let quoted = schema::sql::literal;
     let (name, private) =
         (format!("own.{}", report.table_name()), if private { "PRIVATE " } else { "" });
-    let schedule =
-        schedule.map(|schedule| format!("SCHEDULE {} ", quoted(&schedule))).unwrap_or_default();
+    let schedule = schedule.map_or_default(|schedule| format!("SCHEDULE {} ", quoted(&schedule)));
     let sql = format!("CREATE OR REPLACE {private}REPORT {name} {schedule}AS {}", quoted(text));
     connect(remote).await?.query(&sql).await.map_err(|error| failure(&error))?;
     println!("{name} is kept: hearth report render {name}");

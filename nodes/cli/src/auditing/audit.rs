@@ -170,7 +170,7 @@ async fn replay(client: &Client, decision_id: String) -> anyhow::Result<()> {
         let said = format!("decision {decision_id}: {}", answer.difference);
         return Err(Failure { said, code: exit::DAMAGED }.into());
     }
-    let score = answer.replayed.map(|replayed| replayed.score).unwrap_or_default();
+    let score = answer.replayed.map_or_default(|replayed| replayed.score);
     println!("{}", json!({ "decision_id": decision_id, "identical": true, "score": score }));
     Ok(())
 }

@@ -64,7 +64,7 @@ pub(super) fn plan(plan: &Plan, format: Format) {
     }
     if format == Format::Table {
         let snapshot = if plan.snapshot { ", a snapshot" } else { "" };
-        let datum = plan.datum.as_ref().map(|datum| format!(", in {datum}")).unwrap_or_default();
+        let datum = plan.datum.as_ref().map_or_default(|datum| format!(", in {datum}"));
         let line =
             format!("plan {}: {} of {}{snapshot}{datum}", plan.name, kind(plan), plan.department);
         println!("{}", on_a_line(&line));

@@ -266,7 +266,7 @@ async fn check(
         ndjson.extend(b"unreadable\n".repeat(part.bad.len()));
         for (row, line) in part.rows.iter().zip(&part.places) {
             if ndjson.len() <= PREVIEW_BYTES_MAX {
-                ndjson.extend(row.bytes().chain([b'\n']));
+                ndjson.extend(row.bytes().chain(*b"\n"));
             }
             match input.parser.would_store(row) {
                 Ok(row) if shown < ROWS_SHOWN => {

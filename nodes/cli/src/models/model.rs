@@ -252,7 +252,7 @@ fn read_package(
     }
     let bytes = std::fs::read(path)
         .map_err(|error| Failure::refused(format!("{}: {error}", path.display())))?;
-    let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
+    let stem = path.file_stem().map_or_default(|stem| stem.to_string_lossy().into_owned());
     Ok(Package::from_bare_onnx(&name.unwrap_or(stem), version, bytes).map_err(refused)?)
 }
 

@@ -100,8 +100,7 @@ fn notes(result: &BacktestResult) -> Vec<String> {
     let beside = result
         .versions
         .get(1)
-        .map(|it| format!(", beside the active version {}", it.version))
-        .unwrap_or_default();
+        .map_or_default(|it| format!(", beside the active version {}", it.version));
     let mut notes =
         vec![format!("{days:.1} days from {}{beside}; no case was opened", time(result.from_us))];
     notes.extend(result.gaps.iter().map(|it| {

@@ -28,7 +28,7 @@ pub(crate) fn rows(models: &[ModelVersion]) -> Vec<Vec<Value>> {
 
 fn row(model: &ModelVersion) -> Vec<Value> {
     let not_compared = Some(&model.not_compared).filter(|it| !it.is_empty());
-    let not_compared = not_compared.map(|why| format!("not compared: {why}")).unwrap_or_default();
+    let not_compared = not_compared.map_or_default(|why| format!("not compared: {why}"));
     let reasons = [&not_compared, &model.reason, &model.state_reason];
     let reasons: Vec<&str> =
         reasons.into_iter().map(String::as_str).filter(|each| !each.is_empty()).collect();

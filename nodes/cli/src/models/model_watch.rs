@@ -73,7 +73,7 @@ fn line(score: &ScoreUpdate) -> String {
     let reason = reason.map(|it| format!(", mainly {}", it.en.replace(char::is_control, " ")));
     let (entity, reason) = (entity.escape_debug(), reason.unwrap_or_default());
     let coverage =
-        score.coverage.map(|share| format!("; {:.0}% measured", share * 100.0)).unwrap_or_default();
+        score.coverage.map_or_default(|share| format!("; {:.0}% measured", share * 100.0));
     let position = if score.provisional {
         "not stored yet".to_owned()
     } else {

@@ -125,7 +125,7 @@ async fn decided(client: &Client, name: &str) -> anyhow::Result<Option<String>> 
     const DECISIONS: [&str; 6] = ["activate", "canary", "shadow", "rollback", "retire", "kill"];
     let listed = versions(client, name).await?;
     // The history is the model's, and each of its versions tells it.
-    let history = listed.into_iter().next().map(|model| model.history).unwrap_or_default();
+    let history = listed.into_iter().next().map_or_default(|model| model.history);
     let is_decision =
         |step: &ModelChange| step.actor != AUTHOR && DECISIONS.contains(&step.action.as_str());
     Ok(history.into_iter().rev().find(is_decision).map(|step| step.actor))
@@ -194,7 +194,7 @@ async fn wait_ready(client: &Client, model: &ModelVersion) -> anyhow::Result<()>
         loop {
             let request = ListModelsRequest { name: model.name.clone(), ..Default::default() };
             let listed = rpc!(node, models_client.list(request));
-            let known = listed.await.map(|answer| answer.models).unwrap_or_default();
+            let known = listed.await.map_or_default(|answer| answer.models);
             let own = known.iter().find(|each| each.version == model.version);
             match own {
                 Some(own) if own.ready => break,

@@ -231,7 +231,7 @@ fn of_cluster(answers: &[Answer], failures: &[(String, ClientError)]) -> Vec<Fin
     for member in best.members.iter().filter(|member| !has_answered(answers, member.id)) {
         let failure = failures.iter().find(|(address, _)| *address == member.grpc);
         let summary = format!("{} does not answer, so nothing was checked", member.grpc);
-        let detail = failure.map(|(_, error)| error.to_string()).unwrap_or_default();
+        let detail = failure.map_or_default(|(_, error)| error.to_string());
         let finding = Finding::unknown("nodes", summary, ADVICE);
         findings.push(finding.with_detail(&detail).on_node(member.id));
     }

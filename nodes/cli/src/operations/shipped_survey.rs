@@ -154,7 +154,7 @@ fn of_model(
     };
     Ok(Item {
         name: name.clone(),
-        in_use: active.map(|it| it.version.clone()).unwrap_or_default(),
+        in_use: active.map_or_default(|it| it.version.clone()),
         standing,
         content: format!("the model with its view {view}"),
         offer: Offer::Model { package: Box::new(package), held: held.cloned().map(Box::new) },

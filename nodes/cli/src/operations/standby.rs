@@ -65,7 +65,7 @@ pub(super) fn follow(
                 return Err(error.into());
             }
         };
-        let trouble = trouble.map(|error| format!("; {error}")).unwrap_or_default();
+        let trouble = trouble.map_or_default(|error| format!("; {error}"));
         let report = format!("the standby is at {}{trouble}", utc::text(restore.at.time_us));
         if is_promoted {
             std::fs::write(dir.join(ANSWER), report)?;
@@ -108,7 +108,7 @@ fn catch_up(
         return Ok(Some(newest));
     }
     let is_stuck = restore.replay(copy, i64::MAX)? == Reached::Gap;
-    Ok(Some(newest).filter(|_| is_stuck && newest.index > restore.at.index))
+    Ok((is_stuck && newest.index > restore.at.index).then_some(newest))
 }
 
 pub(super) fn promote(file: &Path) -> anyhow::Result<()> {

@@ -91,6 +91,6 @@ fn cell(table: &str, column: &str, value: &Value) -> String {
         return format!("{column}: {value}");
     };
     let code = known.codes.iter().find(|code| code.value == value).map(|code| &code.words.zh);
-    let note = code.or(known.unit.as_ref()).map(|it| format!(" {it}")).unwrap_or_default();
+    let note = code.or(known.unit.as_ref()).map_or_default(|it| format!(" {it}"));
     format!("{} {column}: {value}{note}", known.words.zh)
 }

@@ -171,7 +171,7 @@ async fn store_names(client: &Client, district: &District) -> anyhow::Result<()>
 /// A known citizen number under another name, which waits for somebody's review.
 async fn import_doubtful_row(client: &Client, district: &District) -> anyhow::Result<()> {
     let row = citizens(district).into_iter().find(|it| it.died.is_none());
-    let row = row.map(|it| format!("欧阳秋萍,{}", it.number)).unwrap_or_default();
+    let row = row.map_or_default(|it| format!("欧阳秋萍,{}", it.number));
     let (file, data) = ("花名册.csv".to_owned(), format!("姓名,身份证号\n{row}").into_bytes());
     let request = stream::iter([ImportRequest { file, data, options: None }]);
     let mut responses = rpc!(client, imports_client.import(request)).await?;

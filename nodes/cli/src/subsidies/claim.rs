@@ -247,7 +247,7 @@ async fn list(
 }
 
 fn print(claims: &[SubsidyClaim], format: Format) {
-    let share = |it: Option<f64>| it.map(|it| format!("{it:.2}")).unwrap_or_default();
+    let share = |it: Option<f64>| it.map_or_default(|it| format!("{it:.2}"));
     print_table!(format, for claim in claims.iter() => {
         claim: claim.claim_id, resident,
         policy: if claim.name.is_empty() { &claim.policy_id } else { &claim.name }, state, applied,

@@ -90,7 +90,7 @@ fn read(file: &Path) -> Result<String, Failure> {
 /// A policy without faults.
 fn parsed(name: &str, text: &str) -> Result<Policy, Failure> {
     Policy::parse(text).map_err(|faults| {
-        let first = faults.first().map(ToString::to_string).unwrap_or_default();
+        let first = faults.first().map_or_default(ToString::to_string);
         Failure::refused(format!("{name}: {first}; hearth policy check says all"))
     })
 }

@@ -103,7 +103,7 @@ pub(crate) async fn text(policy: &str, remote: &Remote) -> anyhow::Result<String
     let asked = ListPoliciesRequest { policy_id: policy.to_owned(), all: false };
     let known = listed(&remote.client()?, asked).await?;
     let in_force = known.iter().find(|text| text.state == "in_force").or(known.first());
-    Ok(in_force.map(|text| text.text.clone()).unwrap_or_default())
+    Ok(in_force.map_or_default(|text| text.text.clone()))
 }
 
 fn read(file: &Path) -> Result<String, Failure> {

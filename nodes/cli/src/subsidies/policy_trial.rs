@@ -31,7 +31,7 @@ pub(crate) fn print(result: &str, remote: &Remote) -> anyhow::Result<()> {
         println!("{}", serde_json::to_string_pretty(&found)?);
         return Ok(());
     }
-    let text = |name: &str| found.get(name).map(plain).unwrap_or_default();
+    let text = |name: &str| found.get(name).map_or_default(plain);
     println!("{}, {} people", text("month"), text("people"));
     if found.get("hidden").is_some() {
         let few = reports::SMALLEST_GROUP;
@@ -55,7 +55,7 @@ pub(crate) fn print(result: &str, remote: &Remote) -> anyhow::Result<()> {
         for cliff in
             cliffs.get("deepest").and_then(Value::as_array).into_iter().flatten().take(CLIFFS_SHOWN)
         {
-            let resident = cliff.get("resident").map(plain).unwrap_or_default();
+            let resident = cliff.get("resident").map_or_default(plain);
             println!("  {resident}  {} yuan", yuan(fen(cliff, "fen")));
         }
         if cliffs.get("hidden").is_some() {

@@ -214,7 +214,7 @@ mod tests {
         assert!(
             said.ends_with("rows.xlsx is a workbook or an archive: save its table as CSV UTF-8")
         );
-        assert!(read_text(&file, None).unwrap() == text);
+        assert_eq!(read_text(&file, None).unwrap(), text);
         for bytes in [text.as_bytes(), &GB18030.encode(&text).0] {
             std::fs::write(&file, [bytes, b"\xff\n"].concat()).unwrap();
             let said = read_text(&file, None).unwrap_err().to_string();

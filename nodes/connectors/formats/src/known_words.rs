@@ -20,7 +20,7 @@ impl Known {
 
     fn at(&self, place: &Place) -> Words {
         let found = self.0.iter().find(|(each, _)| each == place);
-        found.map(|(_, words)| words.clone()).unwrap_or_default()
+        found.map_or_default(|(_, words)| words.clone())
     }
 }
 

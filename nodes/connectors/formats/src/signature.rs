@@ -56,7 +56,7 @@ impl Signature {
                     [secret, (request.header)("timestamp")?, (request.header)("nonce")?];
                 parts.sort_unstable();
                 equal(
-                    &format!("{:x}", Sha256::digest(parts.concat())),
+                    &schema::hex::encode(&Sha256::digest(parts.concat())),
                     (request.header)("signature")?,
                 )
             }

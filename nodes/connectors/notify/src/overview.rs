@@ -32,7 +32,7 @@ pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
             sent: channel.sent.load(Ordering::Relaxed),
             failed: channel.failed.load(Ordering::Relaxed),
             waiting: waiting().count() as u64,
-            error: failed.map(|notice| notice.error.clone()).unwrap_or_default(),
+            error: failed.map_or_default(|notice| notice.error.clone()),
         }
     });
     ListChannelsResponse {

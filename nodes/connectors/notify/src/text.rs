@@ -83,7 +83,7 @@ impl Content {
             lines.push(format!("地址：{}", address.as_deref().unwrap_or("未登记")));
         }
         lines.extend(other_place);
-        let rooms = alert.map(|alert| occupants::rooms(state, alert)).unwrap_or_default();
+        let rooms = alert.map_or_default(|alert| occupants::rooms(state, alert));
         if !rooms.is_empty() {
             lines.push(format!("房间：{}", rooms.join("、")));
         }

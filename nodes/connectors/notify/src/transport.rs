@@ -4,7 +4,7 @@ use crate::Edition;
 use crate::retry::retry_after_s;
 use crate::text::Content;
 use cases::Notice;
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use schema::identity::Identity;
 use sha2::Sha256;
 use ureq::http::{Response, StatusCode, Uri, header};
@@ -133,7 +133,7 @@ pub(crate) fn first_hop(agent: &Agent, url: &str) -> Option<String> {
 pub(crate) fn hmac_sha256(key: &[u8], message: &str) -> Vec<u8> {
     // HMAC takes keys of any length.
     let mac = Hmac::<Sha256>::new_from_slice(key);
-    mac.map(|mac| mac.chain_update(message).finalize().into_bytes().to_vec()).unwrap_or_default()
+    mac.map_or_default(|mac| mac.chain_update(message).finalize().into_bytes().to_vec())
 }
 
 /// Compares hashes, so that the time it takes says nothing about the secret.

@@ -28,7 +28,7 @@ pub(super) fn add_token(body: &mut Vec<u8>, last_key: &mut String) -> Result<(),
 pub(super) fn by_marker(uri: &Uri) -> Option<Uri> {
     let mut url = Url::parse(&uri.to_string()).ok()?;
     let [token, after, prefix] = ["continuation-token", "start-after", "prefix"].map(|name| {
-        url.query_pairs().find(|it| it.0 == name).map(|it| it.1.into_owned()).unwrap_or_default()
+        url.query_pairs().find(|it| it.0 == name).map_or_default(|it| it.1.into_owned())
     });
     let marker = token.strip_prefix(TOKEN_PREFIX)?.max(after.as_str());
     url.query_pairs_mut().clear().append_pair("marker", marker).append_pair("prefix", &prefix);

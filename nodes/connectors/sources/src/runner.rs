@@ -110,10 +110,8 @@ impl Context {
 
     pub(crate) async fn report(&self, result: Result<(), Error>) {
         let source = &self.counters.intake.name;
-        let error = result
-            .err()
-            .map(|error| schema::identity::scrub(&error.to_string()))
-            .unwrap_or_default();
+        let error =
+            result.err().map_or_default(|error| schema::identity::scrub(&error.to_string()));
         let error: String = error.chars().take(ERROR_CHARACTERS_MAX).collect();
         let known = self.state();
         add(&self.counters.failures, u64::from(!error.is_empty()));

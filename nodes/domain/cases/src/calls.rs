@@ -65,7 +65,7 @@ pub(crate) fn add_line(
     actor: &str,
     reason: String,
 ) {
-    let role = alert.known_as(actor).map(|told| told.role.clone()).unwrap_or_default();
+    let role = alert.known_as(actor).map_or_default(|told| told.role.clone());
     let line = cases.said(at, alert, Actor { name: actor, role: &role }, reason);
     alert.note(line);
     cases.keep_alert(alert.clone());

@@ -188,7 +188,7 @@ impl Writer<'_> {
         let to = self.allowed(&alert, action, wanted)?;
         let known_as = alert.known_as(&wanted.actor);
         let role = match wanted.actor_role.as_str() {
-            "" => known_as.map(|told| told.role.clone()).unwrap_or_default(),
+            "" => known_as.map_or_default(|told| told.role.clone()),
             role => role.to_owned(),
         };
         let actor = Actor { name: &wanted.actor, role: &role };

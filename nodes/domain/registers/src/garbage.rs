@@ -8,9 +8,9 @@ use schema::table::{Cell, decode_row};
 
 fn rows(input: &[u8]) -> Said {
     let rows: Rows = postcard::from_bytes(input).map_err(at_the_door)?;
-    let bytes = postcard::to_stdvec(&rows.freeze()).unwrap();
+    let bytes = postcard::to_vec(&rows.freeze()).unwrap();
     let again: Rows = postcard::from_bytes(&bytes).unwrap();
-    assert!(postcard::to_stdvec(&again.freeze()).unwrap() == bytes);
+    assert!(postcard::to_vec(&again.freeze()).unwrap() == bytes);
     Ok(())
 }
 
@@ -45,7 +45,7 @@ fn stored_rows_are_read_or_refused() {
             all.upsert(table, &row).unwrap();
         }
     }
-    let bytes = postcard::to_stdvec(&all.freeze()).unwrap();
+    let bytes = postcard::to_vec(&all.freeze()).unwrap();
     assert!(decode_row(&bytes).is_err());
     Target::new("stored rows", rows).taking([bytes]).run();
 }

@@ -31,7 +31,7 @@ pub struct SealedIdentity(Arc<[u8]>);
 impl SealedIdentity {
     /// The first tag is the fingerprint, which no search uses and which outlasts an erasure.
     pub fn new(key: &str, tags: &[SearchTag], ciphertext: &[u8]) -> Self {
-        let head = postcard::to_stdvec(&(key, tags.as_flattened())).unwrap_or_default();
+        let head = postcard::to_vec(&(key, tags.as_flattened())).unwrap_or_default();
         Self([head.as_slice(), ciphertext].concat().into())
     }
 

@@ -137,7 +137,7 @@ impl Index {
         // What may have left the page: the text that stood there, and those on the pages behind it.
         let mut gone = Vec::from_iter(old);
         for behind in &put.pages[1..] {
-            for hash in shelf.page(*behind).map(|it| self.hashes(shelf, it)).unwrap_or_default() {
+            for hash in shelf.page(*behind).map_or_default(|it| self.hashes(shelf, it)) {
                 self.add(Place { hash, page: *behind });
                 gone.push(hash);
             }
@@ -212,7 +212,7 @@ mod tests {
             }
         }
         assert_indexed(&rows);
-        let stored = postcard::to_stdvec(&rows.freeze()).unwrap();
+        let stored = postcard::to_vec(&rows.freeze()).unwrap();
         let mut restored: Rows = postcard::from_bytes(&stored).unwrap();
         assert_indexed(&restored);
         // Before the first key, between two and behind the last.

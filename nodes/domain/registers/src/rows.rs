@@ -90,7 +90,7 @@ pub(super) fn claim_instead<'a>(
 impl Rows {
     /// Puts a row in its place; false when the very same row stood there already.
     pub fn upsert(&mut self, table: &Table, row: &[Cell]) -> Result<bool, RowError> {
-        debug_assert!(table.mode == Mode::Reference);
+        debug_assert_eq!(table.mode, Mode::Reference);
         table.check(row)?;
         self.put(table, row, &table.key_of(row)?, None)
     }
@@ -320,7 +320,7 @@ impl Rows {
     /// Rows of a table with a key of several columns, whose first is this text.
     pub fn with_first_key(&self, table: &Table, first: &str, limit: usize) -> Vec<Vec<Cell>> {
         let (Some(shelf), Ok(cell)) =
-            (self.shelf(table.name), postcard::to_stdvec(&Cell::text(first)))
+            (self.shelf(table.name), postcard::to_vec(&Cell::text(first)))
         else {
             return Vec::new();
         };

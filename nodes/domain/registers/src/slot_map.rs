@@ -82,9 +82,9 @@ mod tests {
         let clone = map.clone();
         *map.get_mut(3).unwrap() = 7;
         let stored = |pairs: &[(u32, u8)]| {
-            postcard::to_allocvec(&pairs.iter().copied().collect::<OrdMap<u32, u8>>()).unwrap()
+            postcard::to_vec(&pairs.iter().copied().collect::<OrdMap<u32, u8>>()).unwrap()
         };
-        assert_eq!(postcard::to_allocvec(&clone).unwrap(), stored(&[(3, 2), (40, 3)]));
+        assert_eq!(postcard::to_vec(&clone).unwrap(), stored(&[(3, 2), (40, 3)]));
         assert_eq!(postcard::from_bytes(&stored(&[(3, 7), (40, 3)])), Ok(map));
         assert!(postcard::from_bytes::<SlotMap<u8>>(&stored(&[(u32::MAX, 1)])).is_err());
     }

@@ -151,11 +151,11 @@ mod tests {
     #[test]
     fn a_snapshot_says_what_it_always_said_however_the_rows_lie() {
         let (one, other) = (rows(0), rows(311));
-        let bytes = postcard::to_stdvec(&one.freeze()).unwrap();
-        assert_eq!(bytes, postcard::to_stdvec(&other.freeze()).unwrap());
-        assert_eq!(bytes, postcard::to_stdvec(&as_ever(&one)).unwrap());
+        let bytes = postcard::to_vec(&one.freeze()).unwrap();
+        assert_eq!(bytes, postcard::to_vec(&other.freeze()).unwrap());
+        assert_eq!(bytes, postcard::to_vec(&as_ever(&one)).unwrap());
         let again: Rows = postcard::from_bytes(&bytes).unwrap();
-        assert_eq!(postcard::to_stdvec(&again.freeze()).unwrap(), bytes);
+        assert_eq!(postcard::to_vec(&again.freeze()).unwrap(), bytes);
         // Rows that come in the order of their keys fill their pages.
         assert!(again.heap_bytes() < one.heap_bytes());
         for key in ["k0", "k5", "k699", "k700", ""] {
@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn a_frozen_row_stays_while_the_log_goes_on() {
         let mut live = rows(0);
-        let bytes = postcard::to_stdvec(&live.freeze()).unwrap();
+        let bytes = postcard::to_vec(&live.freeze()).unwrap();
         let frozen = live.freeze();
         let table = civil::table("resident").unwrap();
         for at in 0..700 {
@@ -181,13 +181,13 @@ mod tests {
             row[7] = Cell::text(format!("h{}", at % 200));
             assert!(live.upsert(table, &row).unwrap());
         }
-        assert_eq!(postcard::to_stdvec(&frozen).unwrap(), bytes);
-        assert_ne!(postcard::to_stdvec(&live.freeze()).unwrap(), bytes);
+        assert_eq!(postcard::to_vec(&frozen).unwrap(), bytes);
+        assert_ne!(postcard::to_vec(&live.freeze()).unwrap(), bytes);
     }
 
     #[test]
     fn damage_is_refused_with_a_word() {
-        let bytes = postcard::to_stdvec(&rows(0).freeze()).unwrap();
+        let bytes = postcard::to_vec(&rows(0).freeze()).unwrap();
         for at in (0..bytes.len()).step_by(1_999) {
             assert!(postcard::from_bytes::<Rows>(&bytes[..at]).is_err());
             let mut wrong = bytes.clone();
@@ -198,12 +198,12 @@ mod tests {
         let table = civil::table("grid").unwrap();
         let row = encode_row(&vec![Cell::text("g"); table.columns.len()]).unwrap();
         let foreign = BTreeMap::from([("grid", BTreeMap::from([("g", row)]))]);
-        let said = postcard::from_bytes::<Rows>(&postcard::to_stdvec(&foreign).unwrap());
+        let said = postcard::from_bytes::<Rows>(&postcard::to_vec(&foreign).unwrap());
         assert!(said.is_err());
         let grids = as_ever(&rows(0)).remove("grid").unwrap();
         let unsorted = vec![("grid", grids.into_iter().rev().collect::<Vec<_>>())];
-        assert!(postcard::from_bytes::<Rows>(&postcard::to_stdvec(&unsorted).unwrap()).is_err());
+        assert!(postcard::from_bytes::<Rows>(&postcard::to_vec(&unsorted).unwrap()).is_err());
         let unknown = BTreeMap::from([("no_table", BTreeMap::<&str, &str>::new())]);
-        assert!(postcard::from_bytes::<Rows>(&postcard::to_stdvec(&unknown).unwrap()).is_err());
+        assert!(postcard::from_bytes::<Rows>(&postcard::to_vec(&unknown).unwrap()).is_err());
     }
 }

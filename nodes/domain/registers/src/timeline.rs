@@ -227,7 +227,7 @@ mod tests {
         let mut rows = Rows::default();
         (0..5_000).for_each(|step| write(&mut rows, step));
         let restored: Rows =
-            postcard::from_bytes(&postcard::to_stdvec(&rows.freeze()).unwrap()).unwrap();
+            postcard::from_bytes(&postcard::to_vec(&rows.freeze()).unwrap()).unwrap();
         // Half of the rows change, and some of them change back.
         let mut changed = restored.clone();
         (5_000..5_650).chain(3_700..4_000).for_each(|step| write(&mut changed, step));

@@ -241,7 +241,7 @@ fn upper_divisions(table: &SourceTable) -> Option<SourceTable> {
     let pairs = codes.iter().filter_map(|code| {
         let name = code.replace("代码", "名称").replace("code", "name");
         let position = |word: &str| keys.iter().position(|key| key == word);
-        Some([position(code)?, position(&name)?]).filter(|_| name != code)
+        (name != code).then_some([position(code)?, position(&name)?])
     });
     let pairs: Vec<[usize; 2]> = pairs.collect();
     if pairs.len() < 2 || 2 * pairs.len() + 2 < keys.len() {

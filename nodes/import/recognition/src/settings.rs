@@ -60,7 +60,7 @@ pub(crate) fn apply(
     }
     plan.covers = match answers.get(table, "covers") {
         Some(answer) => items(answer).filter(|it| *it != "rows").map(str::to_owned).collect(),
-        None => earlier.map(|it| it.covers.clone()).unwrap_or_default(),
+        None => earlier.map_or_default(|it| it.covers.clone()),
     };
     let caption = format!("{} {}", table.title, table.file);
     let is_settled = answers.get(table, "registration").is_some()

@@ -196,11 +196,8 @@ impl Matcher<'_, '_, '_> {
             birth: identity.birth.replace('-', ""),
             number: identity.document.clone(),
             number_is_valid: described.has_valid_number,
-            address: home
-                .filter(|it| homes.is_located(*it))
-                .map(|it| it.to_string())
-                .unwrap_or_default(),
-            community: address.map(|it| it.area.community.clone()).unwrap_or_default(),
+            address: home.filter(|it| homes.is_located(*it)).map_or_default(|it| it.to_string()),
+            community: address.map_or_default(|it| it.area.community.clone()),
             phone: identity.phones.first().cloned().unwrap_or_default(),
         }
     }
@@ -236,7 +233,7 @@ impl Matcher<'_, '_, '_> {
                     let other = &self.world.people.all[person];
                     let numbers_differ = other.described.has_valid_number
                         && self.entries[at].described.has_valid_number;
-                    sure = Some(person).filter(|_| is_sure && !numbers_differ);
+                    sure = (is_sure && !numbers_differ).then_some(person);
                     candidates.push(Candidate { key: other.key.clone(), probability, evidence });
                 } else {
                     candidates.extend(

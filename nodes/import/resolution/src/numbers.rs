@@ -15,9 +15,7 @@ pub(crate) fn fault(entry: &Entry<'_>) -> String {
         typed if formats::is_rounded(typed) => {
             " (Excel has rounded the number: make its column text)".to_owned()
         }
-        typed => {
-            Document::parse(typed).err().map(|error| format!(" ({error})")).unwrap_or_default()
-        }
+        typed => Document::parse(typed).err().map_or_default(|error| format!(" ({error})")),
     }
 }
 

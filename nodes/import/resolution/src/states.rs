@@ -83,7 +83,7 @@ fn ask(line: Line<'_>, field: Field) -> String {
         _ if field == Field::Reason => &["停发", "死亡", "迁出"],
         _ => &["正常", "停发", "死亡", "迁出"],
     };
-    line.list.plan.field(field).map(|at| line.ask(at, meanings)).unwrap_or_default()
+    line.list.plan.field(field).map_or_default(|at| line.ask(at, meanings))
 }
 
 /// Whether an unread column of a departure names a destination among the known regions.

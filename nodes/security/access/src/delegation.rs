@@ -26,7 +26,7 @@ impl Access {
         step: &AccessStep,
     ) -> Result<(), Refusal> {
         let Via::Pass(id) = &by.via else { return Ok(()) };
-        let provided = self.passes.by_id(id).map(|pass| pass.grants()).unwrap_or_default();
+        let provided = self.passes.by_id(id).map_or_default(|pass| pass.grants());
         let held = self.known(&by.name)?.grants.iter().chain(provided);
         let held = held.filter(|grant| grant.holds_at(at.time_us)).collect();
         Grantor { access: self, name: &by.name, held }.check(step)

@@ -198,7 +198,7 @@ mod tests {
             let decisive = roles
                 .values()
                 .map(|role| (&role.name, &role.purpose, role.class, role.free_sql, role.rights));
-            let bytes = postcard::to_stdvec(&decisive.collect::<Vec<_>>()).unwrap();
+            let bytes = postcard::to_vec(&decisive.collect::<Vec<_>>()).unwrap();
             schema::hex::encode(&ledger::content_digest(&bytes))
         };
         assert_eq!(

@@ -54,7 +54,11 @@ use rustls::crypto::CryptoProvider;
 
 /// The one provider of this program. It is named in each configuration: a default of the process may be
 /// missing, or be another library's.
-fn provider() -> Arc<CryptoProvider> {
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but it is the one cryptography library"
+)]
+pub fn provider() -> Arc<CryptoProvider> {
     static PROVIDER: LazyLock<Arc<CryptoProvider>> =
         LazyLock::new(|| Arc::new(rustls::crypto::ring::default_provider()));
     Arc::clone(&PROVIDER)

@@ -185,13 +185,13 @@ impl Vault {
 
     /// Makes the entry of the person `key`.
     pub fn seal(&self, key: &str, identity: &Identity) -> Result<SealedIdentity, Error> {
-        let bytes = postcard::to_stdvec(identity).ok().filter(|_| identity.fits());
+        let bytes = postcard::to_vec(identity).ok().filter(|_| identity.fits());
         let mut bytes = bytes.ok_or(Error::TooLong)?;
         let later =
             [&identity.bank, &identity.account_holder].into_iter().chain(&identity.closed_accounts);
         let mut later: Vec<String> = later.map(|it| it.replace('\0', "")).collect();
         if !identity.provenance.is_empty() {
-            let stated = postcard::to_stdvec(&identity.provenance).map_err(|_| Error::TooLong)?;
+            let stated = postcard::to_vec(&identity.provenance).map_err(|_| Error::TooLong)?;
             later.push([PROVENANCE, &BASE64_NOPAD.encode(&stated)].concat());
         }
         bytes.extend(later.join("\0").trim_end_matches('\0').bytes());

@@ -36,7 +36,7 @@ fn an_entry_opens_only_where_it_belongs() {
 fn search_follows_corrections_and_snapshots() {
     let (vault, mut all) = (Vault::generate().unwrap(), Identities::default());
     all.set("r1", vault.seal("r1", &person()).ok().as_ref());
-    let mut all: Identities = postcard::from_bytes(&postcard::to_stdvec(&all).unwrap()).unwrap();
+    let mut all: Identities = postcard::from_bytes(&postcard::to_vec(&all).unwrap()).unwrap();
     for text in ["徐 金秀", "110105491231002", "+86 199 0000 9028"] {
         assert_eq!(vault.lookup(&all, text), ["r1"], "{text}");
     }

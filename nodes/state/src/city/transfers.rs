@@ -347,7 +347,7 @@ fn write(state: &mut State, at: At, rows: &[(String, ToldRow)]) -> Result<(), Re
 fn winning_time(state: &State, key: &str, at_us: i64) -> i64 {
     let table = civil::table("resident");
     let standing = table.and_then(|table| state.rows().standing(table, key.as_bytes()));
-    let stamps = standing.map(|it| it.stamps).unwrap_or_default();
+    let stamps = standing.map_or_default(|it| it.stamps);
     stamps.iter().map(|it| it.version.time_us.saturating_add(1)).fold(at_us, i64::max)
 }
 

@@ -15,7 +15,7 @@ const LARGE_BYTES: usize = 16 << 20;
 const RESERVED_BYTES: usize = 2 << 30;
 
 pub(crate) fn encode<T: Serialize + ?Sized>(part: &T, to: &mut dyn Write) -> Result<()> {
-    postcard::to_io(part, to).map(drop).map_err(Error::other)
+    schema::stream::write(to, part)
 }
 
 pub(crate) fn damaged(what: impl std::fmt::Display) -> Error {
@@ -174,7 +174,7 @@ mod tests {
         let (mut positional, mut named) = (Vec::new(), Vec::new());
         encode(&new, &mut positional).unwrap();
         tagged::encode(&new, &mut named).unwrap();
-        assert_eq!(positional, postcard::to_stdvec(&Old { count: 7 }).unwrap());
+        assert_eq!(positional, postcard::to_vec(&Old { count: 7 }).unwrap());
         let read = |version, bytes| tagged::decode::<New>(&section(version, bytes)).unwrap().note;
         assert_eq!((read(1, positional), read(2, named)), (None, new.note));
     }

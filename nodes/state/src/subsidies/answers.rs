@@ -149,10 +149,7 @@ impl<'a> Answers<'a> {
     /// The same by month and recipient.
     pub fn overpaid(&self, claim: &str) -> Vec<(Month, String, i64)> {
         let today = Date::at(self.now_us, &self.claims.zone);
-        self.claims
-            .get(claim)
-            .map(|it| self.claims.recoverable(it, today, self))
-            .unwrap_or_default()
+        self.claims.get(claim).map_or_default(|it| self.claims.recoverable(it, today, self))
     }
 
     fn answered(&self, asked: &Question<'_>) -> Option<entitlements::Answered> {

@@ -166,7 +166,7 @@ pub(super) fn consider(
 
 /// The keys of a provider's newest services of the last days, at most 64.
 pub fn newest_services<'a>(state: &'a State, provider: &str, days: u16) -> Vec<&'a str> {
-    let chronicles = civil::table(SERVICES).map(Chronicle::all_of).unwrap_or_default();
+    let chronicles = civil::table(SERVICES).map_or_default(Chronicle::all_of);
     let Some((_, of)) = chronicles.into_iter().find(|it| it.0 == EntityKind::Organisation) else {
         return Vec::new();
     };

@@ -6,7 +6,7 @@ mod offline;
 mod wearers;
 mod withdrawn;
 
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use registers::feeds::FeedStatus;
 use registers::{DeadLetter, Fed, FeedRow, FeedSpec, ToldRow};

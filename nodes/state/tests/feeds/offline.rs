@@ -3,7 +3,7 @@
 use super::{BEGIN_US, DAY_US, HOUR_US, Replica, cells, rows, seed, spec};
 use features::Window;
 use rand::seq::SliceRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use registers::{FeedRow, FeedSpec};
 use schema::table::Cell;

@@ -5,7 +5,7 @@ use super::{Run, bank, checks, texts};
 use claims::{Application, ClaimStep, Grant};
 use payouts::{ClaimState, CollectedBy, PayoutStep, RecoveryStep};
 use policies::{Date, Month};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::IteratorRandom as _;
 use schema::table::Cell;
 

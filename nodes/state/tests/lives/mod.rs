@@ -15,7 +15,7 @@ use events::{BEFORE_UPGRADE, EVENTS};
 use node::Node;
 use policies::{Date, Month};
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use reference::{Award, Benefit, World};
 use state::{Command, Level};

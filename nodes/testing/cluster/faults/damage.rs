@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::process::Process;
 use crate::shim::Scope;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use std::fs::OpenOptions;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};

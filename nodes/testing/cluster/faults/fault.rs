@@ -5,7 +5,7 @@ use crate::damage;
 use crate::process::Process;
 use crate::proxy::Wire;
 use crate::shim::{Control, Scope};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use rustix::process::Signal;
 use std::time::{Duration, Instant};

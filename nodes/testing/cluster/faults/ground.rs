@@ -163,7 +163,7 @@ fn run(program: &str, arguments: &[&str]) -> Result<(), String> {
 
 fn says(arguments: &[&str]) -> String {
     let output = Command::new("ip").args(arguments).stdin(Stdio::null()).output();
-    output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
+    output.map_or_default(|output| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 fn free_network() -> Result<[u8; 3], String> {

@@ -9,7 +9,7 @@ use arrow::datatypes::Int64Type;
 use client::events_client;
 use parking_lot::Mutex;
 use proto::hearth::{AppendRequest, Event};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeMap;
 use std::sync::Arc;

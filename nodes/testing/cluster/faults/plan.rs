@@ -1,7 +1,7 @@
 //! Which fault comes when: everything from one seed.
 
 use crate::fault::Fault;
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand_chacha::ChaCha8Rng;
 

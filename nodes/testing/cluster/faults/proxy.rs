@@ -1,7 +1,7 @@
 //! The wires between nodes. Every directed link i→j is a listener of its own that node i dials in
 //! place of node j; what becomes of the bytes is decided for each direction by itself.
 
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};

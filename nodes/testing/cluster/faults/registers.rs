@@ -7,7 +7,7 @@ use crate::cluster::Cluster;
 use crate::linear::{self, Act, Operation, Verdict};
 use crate::load::{ANSWER_WITHIN, Book};
 use crate::process::Process;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use schema::civil;
 use schema::table::Cell;

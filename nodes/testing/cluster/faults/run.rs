@@ -9,7 +9,7 @@ use crate::scores::Scores;
 use crate::table::{Runs, Table};
 use crate::{agreement, registers, watch};
 use config::Raft;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeSet;
 use std::sync::Arc;

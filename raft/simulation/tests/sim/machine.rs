@@ -89,7 +89,7 @@ impl StateMachine for Machine {
         let held = self.held.lock();
         let state = held.state.to_bytes().unwrap();
         self.note(Seen::Hashed { index: held.state.applied(), hash: digest(&state) });
-        let whole = postcard::to_stdvec(&(&held.counted, state)).unwrap();
+        let whole = postcard::to_vec(&(&held.counted, state)).unwrap();
         Box::new(move |to: &mut dyn Write| to.write_all(&whole))
     }
 

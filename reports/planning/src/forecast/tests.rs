@@ -1,6 +1,6 @@
 //! Forecasts of constructed series, and of a real one.
 
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;

@@ -186,7 +186,7 @@ impl Said<'_> {
             Some(false) if home.floor.unwrap_or_default() > 3 => self.say("无电梯", "no lift"),
             _ => "",
         };
-        let floor = home.floor.map(|floor| floor.to_string()).unwrap_or_default();
+        let floor = home.floor.map_or_default(|floor| floor.to_string());
         let parts = [
             numbered(&home.building_id, "", "building"),
             numbered(&home.unit, "单元", "unit"),
@@ -278,7 +278,7 @@ impl Said<'_> {
 
     pub(super) fn contacts(self) -> Part {
         let lines = self.of.contacts.iter().map(|each| {
-            let far = each.distance_km.map(|km| format!("{km} km")).unwrap_or_default();
+            let far = each.distance_km.map_or_default(|km| format!("{km} km"));
             let consent = if each.consent {
                 String::new()
             } else {
@@ -316,7 +316,7 @@ impl Said<'_> {
             }
         };
         add("慢性病", "illnesses", illnesses);
-        let number = |value: Option<i64>| value.map(|value| value.to_string()).unwrap_or_default();
+        let number = |value: Option<i64>| value.map_or_default(|value| value.to_string());
         add("用药", "medicines", number(health.drugs));
         add("一年内跌倒", "falls in a year", number(health.falls_12m));
         let walking = [
@@ -435,7 +435,7 @@ impl Said<'_> {
 
     pub(super) fn devices(self) -> Part {
         let lines = self.of.devices.iter().map(|each| {
-            let seen = each.seen_us.map(|at_us| moment(self.zone, at_us)).unwrap_or_default();
+            let seen = each.seen_us.map_or_default(|at_us| moment(self.zone, at_us));
             let battery =
                 each.battery.map(|battery| format!("{} {battery}%", self.say("电量", "battery")));
             let health = self.word("device", "health", &each.state);

@@ -67,7 +67,7 @@ impl Compiler<'_> {
         let [values, conditions] = [&base.measure.sql, &base.measure.filter].map(|sql| {
             let mut scope = Scope::new(self.model);
             let expanded = scope.expand(base.fact_name, sql.as_deref().unwrap_or("true"));
-            expanded.map(|_| scope.needs).unwrap_or_default()
+            expanded.map_or_default(|_| scope.needs)
         });
         let own = values.difference(&conditions).filter(|(fact, column, in_all)| {
             fact == base.fact_name && *in_all && base.fact.expects(column)

@@ -105,9 +105,9 @@ fn stored_time(name: &str) -> String {
 
 /// A file's size and SHA-256.
 pub(super) fn measure(path: &Path) -> std::io::Result<(u64, [u8; 32])> {
-    let mut hash = Sha256::new();
+    let mut hash = digest_io::IoWrapper(Sha256::new());
     let bytes = std::io::copy(&mut File::open(path)?, &mut hash)?;
-    Ok((bytes, hash.finalize().into()))
+    Ok((bytes, hash.0.finalize().into()))
 }
 
 /// Whether what lies at a path is the file that was sealed.

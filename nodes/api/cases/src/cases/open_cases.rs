@@ -108,7 +108,7 @@ pub(crate) fn listed(state: &State, asked: &BTreeMap<String, String>) -> Result<
 /// An alert as the list has it.
 pub(crate) fn with_place(state: &State, alert: hearth::Alert) -> Listed {
     let text = |table, key: &str, column| {
-        state.rows().text(table, key, column).map(str::to_owned).unwrap_or_default()
+        state.rows().text(table, key, column).map_or_default(str::to_owned)
     };
     let home = alert.home.clone().unwrap_or_default();
     let community = state.rows().regions().current(&alert.region);
@@ -128,8 +128,7 @@ pub(crate) fn with_place(state: &State, alert: hearth::Alert) -> Listed {
 }
 
 fn person(state: &State, key: &str) -> Person {
-    let text =
-        |column| state.rows().text("resident", key, column).map(str::to_owned).unwrap_or_default();
+    let text = |column| state.rows().text("resident", key, column).map_or_default(str::to_owned);
     Person {
         resident_key: key.to_owned(),
         name: text("name_mask"),

@@ -78,7 +78,7 @@ fn entry(state: &State, evacuation: &cases::Evacuation, resident: &str) -> RollE
         may_need_help: help.as_ref().map(|help| !help.is_empty()),
         help: help.unwrap_or_default(),
         state: mark.map_or(Whereabouts::Waiting, |mark| mark.state).as_str().to_owned(),
-        marked_by: mark.map(|mark| mark.actor.clone()).unwrap_or_default(),
+        marked_by: mark.map_or_default(|mark| mark.actor.clone()),
         marked_us: mark.map_or(0, |mark| mark.at_us),
     }
 }

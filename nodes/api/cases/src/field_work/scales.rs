@@ -6,7 +6,7 @@ use schema::scales::{Band, Group, Kind, Question, Scale};
 
 /// English, then Chinese.
 fn both(words: Option<&Words>) -> (String, String) {
-    words.map(|words| (words.en.clone(), words.zh.clone())).unwrap_or_default()
+    words.map_or_default(|words| (words.en.clone(), words.zh.clone()))
 }
 
 pub(super) fn message(scale: &Scale) -> CareScale {

@@ -74,8 +74,7 @@ fn shown(api: &PeopleApi, due: &DueVisits, id: &str) -> Option<proto::hearth::Ta
     let state = api.replica.machine().read();
     let task = message::of(api, &state, find(&state, due, id)?);
     let visit = due.0.get(&task.resident_key).filter(|_| task.action == "visit");
-    let (tier, last_seen) =
-        visit.map(|it| (it.tier.clone(), it.last_seen.clone())).unwrap_or_default();
+    let (tier, last_seen) = visit.map_or_default(|it| (it.tier.clone(), it.last_seen.clone()));
     Some(proto::hearth::Task { tier, last_seen, ..task })
 }
 

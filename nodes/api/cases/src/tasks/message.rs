@@ -81,12 +81,7 @@ pub(super) fn of(api: &PeopleApi, state: &State, task: Task) -> api::Task {
         service,
         person: portrait::head(state, &task.resident_key).as_ref().map(portrait::person),
         region: state::tasks::place(state, &task).region.unwrap_or_default().to_owned(),
-        case_kind: state
-            .cases()
-            .alerts
-            .get(&task.alert_id)
-            .map(|it| it.kind.clone())
-            .unwrap_or_default(),
+        case_kind: state.cases().alerts.get(&task.alert_id).map_or_default(|it| it.kind.clone()),
         due: day_text(task.due.into()),
         retry_on: if task.retry_on > state.today() {
             day_text(task.retry_on.into())

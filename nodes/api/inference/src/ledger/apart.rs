@@ -32,7 +32,7 @@ pub(super) fn apart(row: &Entry, memory: &Entry) -> String {
 fn parts(entry: &Entry) -> [Value; 2] {
     let mut place = serde_json::from_str(&entry.text()).unwrap_or(Value::Null);
     let what = place.get_mut("what").and_then(|what| what.get_mut(entry.kind()));
-    let what = what.map(Value::take).unwrap_or_default();
+    let what = what.map_or_default(Value::take);
     [place, what]
 }
 

@@ -46,7 +46,7 @@ impl Asked {
 
 /// Who calls, and where from. Without sign-in the name is what the caller gives itself.
 pub(crate) fn caller_of<T>(request: &tonic::Request<T>) -> String {
-    let from = request.remote_addr().map(|address| address.ip().to_string()).unwrap_or_default();
+    let from = request.remote_addr().map_or_default(|address| address.ip().to_string());
     let name = request.metadata().get(CALLER_HEADER).and_then(|name| name.to_str().ok());
     let name = acting(name.unwrap_or_default());
     match Some(name.trim()).filter(|name| !name.is_empty()) {
@@ -86,7 +86,7 @@ pub(crate) async fn write_down(
     let is_benefit = record.effect == EFFECT_BENEFIT;
     let record = DecisionRecord {
         decision_id: inference.replica.fresh_id("d"),
-        package_sha256: blob.map(|blob| schema::hex::encode(&blob)).unwrap_or_default(),
+        package_sha256: blob.map_or_default(|blob| schema::hex::encode(&blob)),
         caller: asked.caller.clone(),
         purpose: asked.purpose.clone(),
         human_reviewer: asked.reviewer.clone(),

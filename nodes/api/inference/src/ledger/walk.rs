@@ -187,8 +187,7 @@ fn digest(inference: &Inference, table: &Table, row: &[Cell]) -> LedgerEntry {
         cell(column)
             .and_then(Cell::as_text)
             .and_then(schema::hex::decode32)
-            .map(Vec::from)
-            .unwrap_or_default()
+            .map_or_default(Vec::from)
     };
     let seq = seq_of(table, row).unwrap_or_default();
     let state = inference.replica.machine().read();
@@ -231,7 +230,7 @@ fn message(inference: &Inference, table: &Table, row: &[Cell]) -> LedgerEntry {
                 previous_hash: entry.previous_hash.to_vec(),
                 hash: entry.hash.to_vec(),
                 error: String::new(),
-                differs: known.map(|known| apart(&entry, &known)).unwrap_or_default(),
+                differs: known.map_or_default(|known| apart(&entry, &known)),
             }
         }
         Err(said) => {

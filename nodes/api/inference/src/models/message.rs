@@ -28,8 +28,7 @@ pub(super) fn describe(
     let signature = loaded.as_ref().map(|it| it.declared_signature());
     let manifest = manifest_text.as_ref().and_then(|text| Manifest::parse(text).ok());
     let card = with_applies(card, manifest.as_ref());
-    let (intended_use, titles) =
-        manifest.map(|it| (it.intended_use, it.reasons)).unwrap_or_default();
+    let (intended_use, titles) = manifest.map_or_default(|it| (it.intended_use, it.reasons));
     let state = inference.replica.machine().read();
     let record = state.scoring().model(name, version)?;
     let known = state.scoring().registry.version(name, version).ok()?;
@@ -51,7 +50,7 @@ pub(super) fn describe(
         ready: loaded.is_some(),
         log_index: state.applied(),
         share: u32::from(known.share),
-        killed: state.scoring().registry.killed(name).map(killed).unwrap_or_default(),
+        killed: state.scoring().registry.killed(name).map_or_default(killed),
         state_reason: known.reason.clone(),
         gates: gates.to_text(),
         gate_closed: gates.closed_by(&known.compared).unwrap_or_default(),
@@ -66,8 +65,7 @@ pub(super) fn describe(
         view_text: view_text.unwrap_or_default(),
         measured: (known.verdicts.values().filter_map(|it| it.footprint))
             .max_by_key(|it| it.peak_bytes(1))
-            .map(|it| it.to_string())
-            .unwrap_or_default(),
+            .map_or_default(|it| it.to_string()),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),
         ..ModelVersion::default()
@@ -103,7 +101,7 @@ fn lacking_band(purpose: &str, manifest: &Manifest) -> Option<String> {
 
 /// The card, and behind it for whom the version is, which whoever approves it has to know.
 fn with_applies(card: Option<String>, manifest: Option<&Manifest>) -> Option<String> {
-    let for_whom = manifest.map(|manifest| manifest.applies.told()).unwrap_or_default();
+    let for_whom = manifest.map_or_default(|manifest| manifest.applies.told());
     if for_whom.is_empty() {
         return card;
     }

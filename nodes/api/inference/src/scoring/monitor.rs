@@ -35,7 +35,7 @@ pub(super) fn observe(
     if !routed.has_shadow() {
         return;
     }
-    let sent = &loaded.view().map(|view| Sent::of_rows(view, &part.given)).unwrap_or_default();
+    let sent = &loaded.view().map_or_default(|view| Sent::of_rows(view, &part.given));
     let beside =
         Beside { routed, answered: loaded, rows: part.batch(), scores: &scores, sent, took: *took };
     match keys {

@@ -137,10 +137,10 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
         name: feature.name.clone(),
         source: match &feature.source {
             Source::Window { kind, aggregate, window, hour, filter } => {
-                let filter = filter.map(|it| format!(" where {it}")).unwrap_or_default();
+                let filter = filter.map_or_default(|it| format!(" where {it}"));
                 let kind = kind.as_ref().map_or("any", |kind| kind.as_str());
                 let window = window.map_or_else(|| "ever".to_owned(), |it| it.to_string());
-                let hour = hour.map(|hour| format!(" hour {hour}")).unwrap_or_default();
+                let hour = hour.map_or_default(|hour| format!(" hour {hour}"));
                 format!("{kind} {aggregate} {window}{hour}{filter}")
             }
             Source::Rows { of, aggregate, window } => {
@@ -148,9 +148,8 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
                     of.window(*window).map_or_else(|| "ever".to_owned(), |it| it.to_string());
                 let limited =
                     of.selection(view.entity()).filter(|_| !of.is_exact && of.newest.is_none());
-                let limit = limited
-                    .map(|it| format!(", of the newest {} rows", it.limit))
-                    .unwrap_or_default();
+                let limit =
+                    limited.map_or_default(|it| format!(", of the newest {} rows", it.limit));
                 format!("{}.{of} {aggregate} {window}{limit}", of.table().name)
             }
             Source::Column { path, transform } => format!("{} {transform}", path.as_str()),

@@ -370,7 +370,7 @@ fn next_receipt_us(now_us: i64) -> i64 {
         if (now_us..now_us + 1_000_000).contains(&last_us) { last_us + 1 } else { now_us }
     };
     LAST_US
-        .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |it| Some(next(it)))
+        .try_update(Ordering::Relaxed, Ordering::Relaxed, |it| Some(next(it)))
         .map_or(now_us, next)
 }
 

@@ -36,7 +36,7 @@ impl FeedsService {
     fn kept_reading(&self, feed: &str) -> Arc<str> {
         let state = self.0.replica.machine().read();
         let feed = state.registers().feeds.get(feed);
-        feed.map(|feed| Arc::clone(&feed.reading)).unwrap_or_default()
+        feed.map_or_default(|feed| Arc::clone(&feed.reading))
     }
 
     /// Keeps it where it is another than before. A declaration without it takes it back.
@@ -71,8 +71,7 @@ impl FeedsService {
                 reading: self.kept_reading(&feed.feed).to_string(),
                 site_table: site
                     .table(&feed.table)
-                    .map(schema::site::SiteTable::declaration)
-                    .unwrap_or_default(),
+                    .map_or_default(schema::site::SiteTable::declaration),
                 released: released(&feed.feed),
                 feed: feed.feed,
                 department: feed.department,

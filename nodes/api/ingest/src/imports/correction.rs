@@ -85,11 +85,11 @@ fn field(state: &State, (table, key): (&Table, &str), column: &str, class: Class
     };
     RecordField {
         field: format!("{}.{column}", table.name),
-        title: described.map(|it| it.words.en.clone()).unwrap_or_default(),
-        title_zh: described.map(|it| it.words.zh.clone()).unwrap_or_default(),
+        title: described.map_or_default(|it| it.words.en.clone()),
+        title_zh: described.map_or_default(|it| it.words.zh.clone()),
         r#type: kind.to_owned(),
         value,
-        choices: described.map(code_titles).unwrap_or_default(),
+        choices: described.map_or_default(code_titles),
         above_class,
     }
 }
@@ -182,7 +182,7 @@ fn withdraw_deaths(state: &State, resident: &str) -> Result<Vec<Operation>, Stat
     let (table, mut operations) = (handlers::stored_rows::table("death_case")?, Vec::new());
     for mut cells in state.rows().having(table, "resident_key", resident) {
         let key = table.key_of(&cells).map_err(internal)?;
-        let stamps = state.rows().standing(table, &key).map(|it| it.stamps).unwrap_or_default();
+        let stamps = state.rows().standing(table, &key).map_or_default(|it| it.stamps);
         if stamps.is_empty() {
             return Err(Status::failed_precondition(
                 "the death came by no feed or import: delete its row of death_case",

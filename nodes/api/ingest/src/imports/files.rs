@@ -159,7 +159,7 @@ fn message((table, recognised): (&SourceTable, &Recognised)) -> ImportPlan {
         kept: recognised.reused,
         questions: questions.collect(),
         targets: recognised.targets.iter().map(ToString::to_string).collect(),
-        ..recognised.plan.as_ref().map(plan_message).unwrap_or_default()
+        ..recognised.plan.as_ref().map_or_default(plan_message)
     }
 }
 

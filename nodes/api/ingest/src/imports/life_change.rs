@@ -74,8 +74,7 @@ impl<'a> Home<'a> {
             return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
         }
         let dwelling = state.homes().dwelling_of_resident(resident);
-        let mut all =
-            dwelling.map(|it| state.homes().residents_of_dwelling(it)).unwrap_or_default();
+        let mut all = dwelling.map_or_default(|it| state.homes().residents_of_dwelling(it));
         all.retain(|it| *it != resident);
         let named: BTreeSet<&str> = request.housemates.iter().map(String::as_str).collect();
         if let Some(stranger) = named.iter().find(|it| !all.contains(it)) {

@@ -35,7 +35,7 @@ pub(super) async fn read(api: &IngestApi, id: u64) -> Result<ImportReceipt, Stat
 /// Gives a draft the receipt that writing it would give.
 pub(super) fn add_checked(draft: &mut Draft) -> Result<(), Status> {
     let imports = &draft.preview()?.imports;
-    let tables = imports.get(imports.last_id()).map(tables).unwrap_or_default();
+    let tables = imports.get(imports.last_id()).map_or_default(tables);
     let receipt = &mut draft.result.receipt;
     (receipt.kind, receipt.state, receipt.tables) = ("files".into(), "checked".into(), tables);
     receipt.lists = draft.header.lists.iter().map(list).collect();

@@ -269,7 +269,7 @@ impl<'a> Relocation<'a> {
             }
         }
         for (number, (old, movers)) in groups.into_iter().enumerate() {
-            let members = old.map(|it| homes.residents_of_household(it)).unwrap_or_default();
+            let members = old.map_or_default(|it| homes.residents_of_household(it));
             let remaining =
                 members.iter().filter(|it| state.lives_here(it) && !movers.contains(it)).count();
             if let Some(old) = old.filter(|_| remaining == 0) {

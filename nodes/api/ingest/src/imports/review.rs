@@ -124,8 +124,7 @@ pub(super) fn message(registers: &Registers, id: &str, review: &Review) -> Doubt
             (key.to_owned(), *probability, evidence.clone());
         MatchCandidate { resident_key, summary, probability, evidence, hidden: Vec::new() }
     });
-    let (source, line) =
-        review.rows.last().map(|it| (it.source.clone(), it.line)).unwrap_or_default();
+    let (source, line) = review.rows.last().map_or_default(|it| (it.source.clone(), it.line));
     DoubtfulMatch {
         id: id.to_owned(),
         import_id: review.import,

@@ -170,11 +170,8 @@ impl Settings {
             if !(self.address.is_empty() && self.topics.is_empty() && self.ca.is_empty()) {
                 return Err("an HTTP source has no address, topics or authority".to_owned());
             }
-            let signature = reader
-                .mapping()
-                .and_then(Mapping::sender)
-                .map(|it| it.signature)
-                .unwrap_or_default();
+            let signature =
+                reader.mapping().and_then(Mapping::sender).map_or_default(|it| it.signature);
             let limits = self.with_options(Table::new(), &["message_bytes", "rate_per_s"])?;
             Transport::Http(Endpoint::new(signature, self.secret.clone(), limits)?)
         } else {

@@ -280,7 +280,7 @@ pub(super) fn residents(
     let caller = current();
     let tree = Tree::new(state, &caller);
     let path = tree.path(&request.kind, &request.code)?;
-    let keys = tree.residents(&path.last().map(|it| tree.buildings(it)).unwrap_or_default());
+    let keys = tree.residents(&path.last().map_or_default(|it| tree.buildings(it)));
     let size = paging::size(request.limit, 50, 200);
     Ok(super::page_of(state, &paging::after_key(keys, &request.behind, size, |key| key)?))
 }

@@ -324,7 +324,7 @@ impl<'a> Reading<'a> {
             seq: read.seq,
             previous_hash: bytes(&read.previous_hash)?,
             hash: bytes(&read.hash)?,
-            text: read.entry.map(|raw| raw.get().to_owned()).unwrap_or_default(),
+            text: read.entry.map_or_default(|raw| raw.get().to_owned()),
             content_sha256: match &read.content_sha256 {
                 Some(hex) => bytes(hex)?,
                 None => Vec::new(),

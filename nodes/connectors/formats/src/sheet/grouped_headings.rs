@@ -14,7 +14,7 @@ fn has_digits(row: &Row, count: usize) -> bool {
 }
 
 fn cell(row: &Row, at: usize) -> String {
-    row.cells.get(at).map(|cell| heading(cell)).unwrap_or_default()
+    row.cells.get(at).map_or_default(|cell| heading(cell))
 }
 
 /// The first and the last row of the headings.

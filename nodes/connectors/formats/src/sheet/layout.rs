@@ -147,7 +147,7 @@ impl Layout {
 
     /// One cell a heading; the heading of two columns that say different things.
     pub(super) fn cells(&self, row: &Row) -> Result<Vec<String>, &str> {
-        let cell = |at: usize| row.cells.get(at).map(|cell| clean(cell)).unwrap_or_default();
+        let cell = |at: usize| row.cells.get(at).map_or_default(|cell| clean(cell));
         let mut cells = Vec::with_capacity(self.columns.len());
         for (column, heading) in self.columns.iter().zip(&self.headings) {
             let mut found = cell(column.at);
@@ -166,7 +166,7 @@ impl Layout {
     /// One cell a heading, and then those beyond the headings.
     pub(super) fn all_cells(&self, row: &Row) -> Vec<String> {
         let places = self.columns.iter().map(|column| column.at).chain(self.width..row.cells.len());
-        places.map(|at| row.cells.get(at).map(|cell| clean(cell)).unwrap_or_default()).collect()
+        places.map(|at| row.cells.get(at).map_or_default(|cell| clean(cell))).collect()
     }
 
     /// Which column of the file a heading has.

@@ -302,7 +302,7 @@ pub(super) fn write_result(
     is_late: bool,
 ) {
     let late = if is_late { "late answer " } else { "" };
-    let whose = by.map(Answered::to_text).unwrap_or_default();
+    let whose = by.map_or_default(Answered::to_text);
     let line = cases.said(at, alert, MACHINE, format!("{LINE}{late}{}{whose}", result.as_str()));
     alert.note(line);
     let asked_us = cases.casework.check_ins.get(&alert.alert_id).map_or(0, |it| it.asked_us);

@@ -141,7 +141,7 @@ pub(super) fn corrected_columns(rule: &Corrections, standing: &Standing, write: 
     let own = |at: usize| {
         let mut beaten = standing.beaten.iter().filter(|it| usize::from(it.column) == at);
         match beaten.find(|it| it.version.feed_number() == write.version.feed_number()) {
-            Some(it) => Some(&it.cell).filter(|_| !it.version.takes_back()),
+            Some(it) => (!it.version.takes_back()).then_some(&it.cell),
             None => {
                 standing.row.get(at).filter(|_| by_self.clone().any(|it| it.columns & bit(at) != 0))
             }

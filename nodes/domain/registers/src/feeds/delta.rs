@@ -138,7 +138,7 @@ pub(crate) fn checksum(cell: &Cell) -> [u8; 2] {
     let hash = match cell {
         Cell::Null => 0,
         Cell::Text(text) => xxh3_64(text.as_bytes()),
-        other => xxh3_64(&postcard::to_stdvec(other).unwrap_or_default()),
+        other => xxh3_64(&postcard::to_vec(other).unwrap_or_default()),
     };
     (hash as u16).to_le_bytes()
 }

@@ -78,11 +78,11 @@ impl Standing {
     /// What is stored behind the row.
     pub fn behind(&self) -> Result<Vec<u8>, RowError> {
         let damaged = |_| RowError::Damaged;
-        let stamps = postcard::to_stdvec(&self.stamps).map_err(damaged)?;
+        let stamps = postcard::to_vec(&self.stamps).map_err(damaged)?;
         if self.beaten.is_empty() {
             return Ok(stamps);
         }
-        postcard::to_extend(&self.beaten, stamps).map_err(damaged)
+        postcard::serialize_with_flavor(&self.beaten, stamps).map_err(damaged)
     }
 
     /// Empties a column, whoever said what of it. The versions stay.
@@ -264,7 +264,7 @@ fn speak(
 }
 
 fn encoded(cell: &Cell) -> Result<Vec<u8>, RowError> {
-    postcard::to_stdvec(cell).map_err(|_| RowError::Damaged)
+    postcard::to_vec(cell).map_err(|_| RowError::Damaged)
 }
 
 #[cfg(test)]

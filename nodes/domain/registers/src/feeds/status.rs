@@ -161,7 +161,7 @@ impl Feeds {
                 return Err(format!("a cluster has at most {limit} feeds"));
             }
             let spec = Arc::new(spec.clone());
-            let seen = removed.map(|it| it.status.seen).unwrap_or_default();
+            let seen = removed.map_or_default(|it| it.status.seen);
             let status = FeedStatus { received_us: clock_us, seen, ..FeedStatus::default() };
             let reading = Arc::default();
             let feed = Feed { number, spec, log_index, status, released: 0, reading };

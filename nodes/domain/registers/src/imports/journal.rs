@@ -38,7 +38,7 @@ impl Chunk {
         subjects.sort_unstable();
         subjects.dedup();
         subjects.shrink_to_fit();
-        let mut edits = postcard::to_stdvec(edits).unwrap_or_default();
+        let mut edits = postcard::to_vec(edits).unwrap_or_default();
         edits.shrink_to_fit();
         Arc::new(Self { import, log_index, subjects, edits })
     }
@@ -102,7 +102,7 @@ fn replace_in<V: Clone + Serialize + DeserializeOwned>(
         Some(value) => map.insert(key.to_owned(), value),
         None => map.remove(key),
     };
-    postcard::to_stdvec(&before?).ok()
+    postcard::to_vec(&before?).ok()
 }
 
 impl Edit {
@@ -140,7 +140,7 @@ impl Editor<'_, '_> {
         match map {
             Map::Identities => {
                 let entry = value.and_then(|bytes| postcard::from_bytes(bytes).ok());
-                postcard::to_stdvec(&self.writer.set_identity(key, entry.as_ref())?).ok()
+                postcard::to_vec(&self.writer.set_identity(key, entry.as_ref())?).ok()
             }
             Map::Plans => replace_in(&mut imports.plans, key, value),
             Map::Reviews => replace_in(&mut imports.reviews, key, value),
@@ -158,7 +158,7 @@ impl Editor<'_, '_> {
     }
 
     pub(super) fn put(&mut self, map: Map, key: &str, value: &impl Serialize) {
-        self.set(map, key, postcard::to_stdvec(value).ok().as_deref());
+        self.set(map, key, postcard::to_vec(value).ok().as_deref());
     }
 
     /// False if later changes cover some of it.

@@ -58,7 +58,7 @@ fn differs(table: &Table, one: &[Cell], other: &[Cell]) -> bool {
 }
 
 pub(super) fn values_of(table: &Table, row: Option<Standing>) -> Vec<Value> {
-    row.map(|it| it.into_all_values(table)).unwrap_or_default()
+    row.map_or_default(|it| it.into_all_values(table))
 }
 
 /// A row, or its tombstone.

@@ -62,7 +62,7 @@ impl Log {
     }
 
     fn stored(&self) -> Vec<u8> {
-        postcard::to_stdvec(&self.registers.imports).unwrap()
+        postcard::to_vec(&self.registers.imports).unwrap()
     }
 
     fn begin(&mut self, generation: u64) -> Outcome {
@@ -133,7 +133,7 @@ fn an_interrupted_import_gives_way_and_can_be_undone() {
     log.import([]);
     assert!(log.step(&write).is_err());
     log.undo(1);
-    assert!(log.registers.rows == Log::new().registers.rows);
+    assert_eq!(log.registers.rows, Log::new().registers.rows);
     assert_eq!(log.registers.feeds.get("a").unwrap().status.rows, 0);
 }
 

@@ -6,14 +6,14 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use smallvec::SmallVec;
 
 /// Those of a clock need no memory of their own.
-type Changes = SmallVec<[i64; 3]>;
+type Changes = SmallVec<i64, 3>;
 
 fn store<S: Serializer>(changes: &Changes, to: S) -> Result<S::Ok, S::Error> {
     changes.as_slice().serialize(to)
 }
 
 fn restore<'de, D: Deserializer<'de>>(from: D) -> Result<Changes, D::Error> {
-    Vec::deserialize(from).map(|changes| Changes::from_slice(&changes))
+    Vec::deserialize(from).map(|changes| Changes::from(changes.as_slice()))
 }
 
 /// The changes of one device and kind.

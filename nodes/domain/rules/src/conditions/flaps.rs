@@ -18,7 +18,7 @@ type Stored = BTreeMap<Key, Flap>;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "Stored", into = "Stored")]
 pub struct Flaps {
-    buckets: Paged<SmallVec<[(Key, Flap); 1]>>,
+    buckets: Paged<SmallVec<(Key, Flap), 1>>,
     len: usize,
 }
 
@@ -104,18 +104,18 @@ mod tests {
             let (mut flaps, mut map) = (Flaps::default(), OrdMap::new());
             for (round, slot, kind, last_us) in steps {
                 let key = (round * BUCKETS + slot * 20, kind);
-                let (copy, before) = (flaps.clone(), postcard::to_stdvec(&map).unwrap());
+                let (copy, before) = (flaps.clone(), postcard::to_vec(&map).unwrap());
                 if let Some(last_us) = last_us {
                     flaps.insert(key, Flap::new(true, last_us));
                     map.insert(key, Flap::new(true, last_us));
                 } else {
                     prop_assert_eq!(flaps.remove(key), map.remove(&key));
                 }
-                prop_assert_eq!(postcard::to_stdvec(&copy).unwrap(), before);
+                prop_assert_eq!(postcard::to_vec(&copy).unwrap(), before);
                 prop_assert_eq!((flaps.get(key), flaps.len()), (map.get(&key), map.len()));
                 prop_assert_eq!(flaps.of(key.0).count(), map.range((key.0, 0)..=(key.0, 9)).count());
             }
-            let read: Flaps = postcard::from_bytes(&postcard::to_stdvec(&map).unwrap()).unwrap();
+            let read: Flaps = postcard::from_bytes(&postcard::to_vec(&map).unwrap()).unwrap();
             prop_assert_eq!(read, flaps);
         }
     }

@@ -141,7 +141,7 @@ impl Conditions {
                 self.inherit_nights(of_home, key);
             }
             let known = self.kept.nights.get_mut(&key);
-            let mut nights = known.as_deref().map(Packed::get).unwrap_or_default();
+            let mut nights = known.as_deref().map_or_default(Packed::get);
             if nights.dawn_us == 0 {
                 nights.dawn_us = dawn_us;
                 self.kept.timers.insert(dawn_us + GRACE_US, Timer::Night(key.0, key.1));

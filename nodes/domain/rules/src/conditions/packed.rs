@@ -15,7 +15,8 @@ pub struct Packed<T>(Arc<[u8]>, PhantomData<T>);
 impl<T: Serialize + DeserializeOwned + Default> Packed<T> {
     pub fn of(thing: &T) -> Self {
         // Into memory nothing fails that has a form at all.
-        let bytes = postcard::to_extend(thing, Vec::with_capacity(ROOM_BYTES)).unwrap_or_default();
+        let bytes = postcard::serialize_with_flavor(thing, Vec::with_capacity(ROOM_BYTES))
+            .unwrap_or_default();
         Self(bytes.into(), PhantomData)
     }
 
@@ -57,8 +58,8 @@ mod tests {
         let thing: (i64, Vec<i64>) = (-7, vec![1, 2_000_000, i64::MIN]);
         let packed = Packed::of(&thing);
         assert_eq!(packed.get(), thing);
-        let bytes = postcard::to_stdvec(&thing).unwrap();
-        assert_eq!(postcard::to_stdvec(&packed).unwrap(), bytes);
+        let bytes = postcard::to_vec(&thing).unwrap();
+        assert_eq!(postcard::to_vec(&packed).unwrap(), bytes);
         let again: Packed<(i64, Vec<i64>)> = postcard::from_bytes(&bytes).unwrap();
         assert_eq!(again, packed);
     }

@@ -151,8 +151,8 @@ mod tests {
                     plain.remove(&(due_us, timer));
                 }
             }
-            let bytes = postcard::to_stdvec(&timers).unwrap();
-            prop_assert_eq!(&bytes, &postcard::to_stdvec(&plain).unwrap());
+            let bytes = postcard::to_vec(&timers).unwrap();
+            prop_assert_eq!(&bytes, &postcard::to_vec(&plain).unwrap());
             let again: Timers = postcard::from_bytes(&bytes).unwrap();
             prop_assert_eq!(&again, &timers);
             prop_assert_eq!(timers.next_us(), plain.get_min().map(|first| first.0));

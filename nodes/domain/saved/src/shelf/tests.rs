@@ -20,7 +20,7 @@ fn push(name: &str, text: &str, is_shared: bool) -> SavedStep {
 
 fn said(shelf: &mut Shelf, step: SavedStep, who: &str) -> String {
     let done = shelf.step(at(NOW_US), step, &by(who), &mut Changes::default());
-    done.err().map(|why| why.to_string()).unwrap_or_default()
+    done.err().map_or_default(|why| why.to_string())
 }
 
 #[test]

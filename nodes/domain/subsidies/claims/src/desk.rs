@@ -116,7 +116,7 @@ impl Desk<'_, '_> {
         claim.decision = format!("{}/{}", claim.id, claim.decisions);
         claim.decided_by.clone_from(&decided.said.by);
         (claim.decided, claim.delivered) = (Some(self.today), None);
-        let month = |month: Option<Month>| month.map(|month| month.to_string()).unwrap_or_default();
+        let month = |month: Option<Month>| month.map_or_default(|month| month.to_string());
         let (digest, inputs, answer) = match decided.assessment {
             Some(assessment) => {
                 let answer = assessment.answer.text();

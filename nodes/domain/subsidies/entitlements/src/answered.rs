@@ -62,7 +62,7 @@ impl Entitlements {
         let text = self.texts.text(digest);
         let text = text.ok_or_else(|| Refusal::NotFound(format!("no text {digest:?} is known")))?;
         let policy = Policy::parse(text).map_err(|faults| {
-            let said = faults.first().map(ToString::to_string).unwrap_or_default();
+            let said = faults.first().map_or_default(ToString::to_string);
             Refusal::Invalid(format!("text {digest} cannot be read: {said}"))
         })?;
         answer_by(&policy, (month, known_on), inputs)

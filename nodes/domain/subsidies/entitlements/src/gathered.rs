@@ -231,7 +231,7 @@ impl<'a> Gathered<'a> {
                 self.day_of(register, row),
             ),
         };
-        Input { source, day: since.or(day).map(|it| it.to_string()).unwrap_or_default(), ..input }
+        Input { source, day: since.or(day).map_or_default(|it| it.to_string()), ..input }
     }
 
     pub(crate) fn inputs(&self) -> Vec<Input> {

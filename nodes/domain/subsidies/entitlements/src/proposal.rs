@@ -199,7 +199,7 @@ fn groups_of(records: Records<'_>, key: &str, month: Month) -> [String; 4] {
     [
         text("region", street, "name"),
         text("household", &household, "assist_class"),
-        age.map(|age| format!("{age}-{}", age + 9)).unwrap_or_default(),
+        age.map_or_default(|age| format!("{age}-{}", age + 9)),
         text("resident", key, "sex"),
     ]
 }

@@ -124,7 +124,7 @@ impl Entitlements {
             amount.and_then(|amount| amount.rounded(Rounding::Nearest, Exact::ONE)?.to_whole());
         let due = Due {
             policy: policy.to_owned(),
-            name: known.map(|known| known.policy.name.zh.clone()).unwrap_or_default(),
+            name: known.map_or_default(|known| known.policy.name.zh.clone()),
             matched,
             amount_fen: fen.unwrap_or(0),
             missing,

@@ -75,5 +75,5 @@ pub(crate) fn street_of<'a>(records: Records<'a>, resident: &str) -> Option<&'a 
 pub(crate) fn household_members<'a>(records: Records<'a>, resident: &str) -> Vec<&'a str> {
     let household = records.rows.text("resident", resident, "household_id");
     let household = household.filter(|id| !id.is_empty());
-    household.map(|id| records.rows.homes().residents_of_household(id)).unwrap_or_default()
+    household.map_or_default(|id| records.rows.homes().residents_of_household(id))
 }

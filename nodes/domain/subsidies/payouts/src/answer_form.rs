@@ -98,7 +98,7 @@ impl AnswerForm {
         let has =
             |cells: &[String], test: &dyn Fn(&str) -> bool| cells.iter().any(|it| test(it.trim()));
         let at = top.iter().position(|it| has(&it.1, &|cell| cell == self.reference));
-        let (titles_line, titles) = at.map(|at| top.remove(at)).unwrap_or_default();
+        let (titles_line, titles) = at.map_or_default(|at| top.remove(at));
         let columns = self.columns(&titles)?;
         let (mut lines, mut totals, mut sums, prefix) =
             (Vec::new(), Vec::new(), [0_i64; 2], format!("{batch}-"));

@@ -123,7 +123,7 @@ impl Paid {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rand::{Rng as _, SeedableRng as _};
+    use rand::{RngExt as _, SeedableRng as _};
     use std::collections::BTreeMap;
 
     #[test]

@@ -42,7 +42,7 @@ fn missing(head: &str, ways: &[Vec<Lack>]) -> Vec<String> {
     };
     let mut said = vec![format!("{head}: open, facts are missing: {}", shortest.len())];
     said.extend(shortest.iter().map(|lack| {
-        let of = lack.member.map(|member| format!(" of member {member}")).unwrap_or_default();
+        let of = lack.member.map_or_default(|member| format!(" of member {member}"));
         let ask = if lack.ask.is_empty() {
             String::new()
         } else {

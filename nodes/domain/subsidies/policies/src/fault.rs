@@ -110,7 +110,7 @@ pub(crate) fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) 
     let edits = known.into_iter().map(|each| (strsim::levenshtein(word, each), each));
     let near = edits.min_by_key(|(edits, _)| *edits);
     let near = near.filter(|(edits, _)| *edits < word.chars().count());
-    near.map(|(_, each)| each.to_owned()).unwrap_or_default()
+    near.map_or_default(|(_, each)| each.to_owned())
 }
 
 fn meant(nearest: &str) -> String {

@@ -51,7 +51,7 @@ impl Page {
     }
 
     fn version(&mut self, version: &Version) {
-        let until = version.until.map(|until| format!(" until {until}")).unwrap_or_default();
+        let until = version.until.map_or_default(|until| format!(" until {until}"));
         self.title("##", &format!("From {}{until}", version.from));
         let basis = &version.basis;
         let mut document = format!("By {}, known from {}", basis.document, version.known_from);

@@ -94,7 +94,7 @@ impl Policy {
             ],
             higher_of: file.higher_of.map(Spanned::into_inner),
             counts_as_income: file.counts_as_income.map(Spanned::into_inner),
-            sha256: format!("{:x}", Sha256::digest(text)),
+            sha256: schema::hex::encode(&Sha256::digest(text)),
             facts,
             versions,
             cases: Vec::new(),

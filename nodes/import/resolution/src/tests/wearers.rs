@@ -4,7 +4,7 @@ const HOME: &str = "银河社区桂语苑7-3-101";
 
 fn wearer(store: &Store, device: &str) -> String {
     let identity = store.identities.get(&store.text("device", device, "wearer_key"));
-    identity.map(|it| it.name.clone()).unwrap_or_default()
+    identity.map_or_default(|it| it.name.clone())
 }
 
 #[test]

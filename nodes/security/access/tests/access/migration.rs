@@ -35,7 +35,7 @@ fn only_departments_from_before_the_upgrade_keep_every_feed() {
     assert!(sends(&office, &old, "deaths") && sends(&office, &new, "health"));
     assert!(!sends(&office, &new, "deaths"));
 
-    let bytes = postcard::to_stdvec(&(&office.access, office.access.extension().unwrap())).unwrap();
+    let bytes = postcard::to_vec(&(&office.access, office.access.extension().unwrap())).unwrap();
     let (mut read, extension): (Access, _) = postcard::from_bytes(&bytes).unwrap();
     read.restore_extension(extension);
     assert!(read == office.access && read.roles().get("privacy_officer").is_some());

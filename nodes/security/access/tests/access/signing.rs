@@ -190,6 +190,6 @@ fn a_use_is_noted_once_and_never_backwards() {
     let uses = [(id.as_str(), 5), ("s-99", office.at.time_us)];
     let uses = uses.map(|(id, at_us)| Use { id: text(id), at_us });
     office.step(AccessStep::NoteUse(uses.to_vec())).unwrap();
-    assert!(office.access == before);
+    assert_eq!(office.access, before);
     assert_eq!(said(&office, &chen), "chen");
 }

@@ -59,7 +59,7 @@ fn steps_keep_their_places_and_their_bytes() {
     let steps = steps(&mut Office::empty());
     let mut told = String::new();
     for (place, step) in steps.iter().enumerate() {
-        let bytes = postcard::to_stdvec(step).unwrap();
+        let bytes = postcard::to_vec(step).unwrap();
         assert_eq!(usize::from(bytes[0]), place, "{step:?}");
         assert_eq!(&postcard::from_bytes::<AccessStep>(&bytes).unwrap(), step);
         writeln!(told, "{}", schema::hex::encode(&bytes)).unwrap();
@@ -72,7 +72,7 @@ fn steps_keep_their_places_and_their_bytes() {
     );
     let seen =
         Seen { who: "chen".to_owned(), action: "query".to_owned(), rows: 300, ..Seen::default() };
-    let bytes = schema::hex::encode(&postcard::to_stdvec(&seen).unwrap());
+    let bytes = schema::hex::encode(&postcard::to_vec(&seen).unwrap());
     assert_eq!(bytes, "046368656e0000000571756572790000000000ac0200");
 }
 
@@ -97,15 +97,11 @@ fn the_room_keeps_its_bytes() {
     let more = wanted("wang", &[role("doctor", "all")]);
     office.step(AccessStep::SetAccount(chen.by, Box::new(more))).unwrap();
 
-    let bytes = postcard::to_stdvec(&office.access).unwrap();
-    assert!(postcard::from_bytes::<Access>(&bytes).unwrap() == office.access);
+    let bytes = postcard::to_vec(&office.access).unwrap();
+    assert_eq!(postcard::from_bytes::<Access>(&bytes).unwrap(), office.access);
     assert_eq!(
         schema::hex::encode(&ledger::content_digest(&bytes)),
         "c0f1f63a434d50345c08bee4a4b606b621ffdefd3f22a409f7519a5acce1c756"
     );
-    assert_eq!(
-        postcard::to_stdvec(&Access::default()).unwrap().len(),
-        61,
-        "an empty room is small"
-    );
+    assert_eq!(postcard::to_vec(&Access::default()).unwrap().len(), 61, "an empty room is small");
 }

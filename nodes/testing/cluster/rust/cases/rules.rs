@@ -64,7 +64,7 @@ async fn a_set_is_tried_compared_and_then_pushed() {
     assert_eq!((&added[0]["place"], &added[0]["evidence"]), (&"d1".into(), &"b0 b1 b2".into()));
     // Nothing of it has reached the cluster.
     assert_eq!(alerts(&cluster, 0).await.len(), 1);
-    assert!(said(&cluster.run(&["rules", "history", "--format", "json"]).await).trim() == "[]");
+    assert_eq!(said(&cluster.run(&["rules", "history", "--format", "json"]).await).trim(), "[]");
 
     let push = ["rules", "push", file, "--actor", "wang", "--note", "older detectors"];
     assert!(said(&cluster.run(&push).await).starts_with("version 2 is in force"));

@@ -7,7 +7,7 @@ use crate::support::tables::{number, rows};
 use proto::hearth::Event;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use replica::clock::now_us;
 use schema::civil;
 use schema::table::Cell;

@@ -12,7 +12,7 @@ fn a_minute_ago_us() -> i64 {
     static LAST_US: AtomicI64 = AtomicI64::new(0);
     let at_us = replica::clock::now_us() - 60 * SECOND_US;
     let later = |last_us: i64| Some(at_us.max(last_us + 1));
-    let last_us = LAST_US.fetch_update(Ordering::Relaxed, Ordering::Relaxed, later);
+    let last_us = LAST_US.try_update(Ordering::Relaxed, Ordering::Relaxed, later);
     at_us.max(last_us.unwrap_or_default() + 1)
 }
 

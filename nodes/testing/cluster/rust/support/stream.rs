@@ -3,7 +3,7 @@
 use crate::support::gather::motions;
 use client::{Client, events_client};
 use proto::hearth::{AppendRequest, Event};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeSet;
 use std::sync::Arc;

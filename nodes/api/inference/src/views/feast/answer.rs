@@ -92,7 +92,7 @@ fn put(column: &mut Column, vector: &FeatureVector, wanted: &Wanted, with_defaul
     let is_text = wanted.view.features()[at].value_type() == ValueType::Text;
     let value = is_there.then(|| match vector.payloads.get(&at) {
         Some(Payload::Sequence(samples)) => Val::FloatListVal(FloatList { val: samples.clone() }),
-        text if is_text => Val::StringVal(text.map(Payload::to_cell).unwrap_or_default()),
+        text if is_text => Val::StringVal(text.map_or_default(Payload::to_cell)),
         _ => Val::FloatVal(vector.values[at]),
     });
     column.values.push(Value { val: value });

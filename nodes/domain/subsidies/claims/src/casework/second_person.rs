@@ -295,9 +295,7 @@ impl Proposal {
 
 impl std::fmt::Display for Proposal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let month = |word, month: Option<Month>| {
-            month.map(|it| format!(" {word} {it}")).unwrap_or_default()
-        };
+        let month = |word, month: Option<Month>| month.map_or_default(|it| format!(" {word} {it}"));
         let grant = |it: &Grant, from| {
             let amount = it.fen.map_or_else(|| "the policy's amount".to_owned(), yuan);
             format!("grant {amount}{}{}", month("from", from), month("until", it.until))

@@ -257,7 +257,7 @@ fn raise(claim: &mut Claim, fen: i64, desk: &mut Desk<'_, '_>) {
     let month = desk.list;
     let before = claim.word(month);
     let assessment = desk.assessor.assess(&desk.question(claim, month));
-    let reason = assessment.as_ref().map(|each| each.answer.document.clone()).unwrap_or_default();
+    let reason = assessment.as_ref().map_or_default(|each| each.answer.document.clone());
     let said = Said { claim: claim.id.clone(), by: MACHINE.to_owned(), reason };
     let (effect, from) = (Effect::Raise, Some(month));
     let decided = Decided { said: &said, effect, month, assessment, fen, from, until: None };

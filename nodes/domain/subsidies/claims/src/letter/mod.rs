@@ -229,7 +229,7 @@ impl Letter<'_> {
 
     fn calculation(&self, outcome: &Outcome, paper: &mut Paper) {
         paper.heading("金额怎么算");
-        let asked = Month::parse(&self.record.month).map(month).unwrap_or_default();
+        let asked = Month::parse(&self.record.month).map_or_default(month);
         let without_amount = usize::from(!matches!(outcome, Outcome::Full { .. }));
         for (of, workings) in &self.workings[..self.workings.len().saturating_sub(without_amount)] {
             paper.say(format!("按政策和{}的情况计算：", month(*of)));
@@ -300,7 +300,7 @@ impl Letter<'_> {
         }
         paper.heading("我们看了这些信息");
         for datum in &answer.data {
-            let since = Date::parse(&datum.day).map(day).unwrap_or_default();
+            let since = Date::parse(&datum.day).map_or_default(day);
             let value = match Date::parse(&datum.value) {
                 // A register has only the month, whose last day stands in for the birthday.
                 Some(date) if datum.fact == "出生" && date == date.month().last() => {

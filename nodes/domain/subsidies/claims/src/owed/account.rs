@@ -128,7 +128,7 @@ impl<'a> Account<'a> {
     pub(super) fn beneficiary(&self, month: Month) -> Beneficiary<'_> {
         let (facts, when) = (self.context.facts, (self.policy.life, month));
         let (applicant, household) = (self.applicant(month), self.household.as_deref());
-        let mut members = household.map(|id| facts.members(id, when)).unwrap_or_default();
+        let mut members = household.map_or_default(|id| facts.members(id, when));
         let registered = self.context.claims.merges.survivor(applicant);
         members.iter_mut().filter(|it| **it == registered).for_each(|it| *it = applicant);
         if let Some(eldest) = members.first() {

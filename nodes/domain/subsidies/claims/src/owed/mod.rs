@@ -247,7 +247,7 @@ impl Claims {
         today: Date,
         assessor: &dyn Assessor,
     ) -> Vec<(Month, String, i64)> {
-        self.account(claim, today, assessor).map(|it| it.recoverable()).unwrap_or_default()
+        self.account(claim, today, assessor).map_or_default(|it| it.recoverable())
     }
 
     /// What decisions have demanded back, by month.

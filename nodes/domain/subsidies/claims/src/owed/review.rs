@@ -439,7 +439,7 @@ fn raise(
     (rates, newest, assessment): (Vec<Rate>, &Settled, Option<Assessment>),
     desk: &mut Desk<'_, '_>,
 ) -> [String; 2] {
-    let reason = assessment.as_ref().map(|it| it.answer.document.clone()).unwrap_or_default();
+    let reason = assessment.as_ref().map_or_default(|it| it.answer.document.clone());
     let said = Said { claim: claim.id.clone(), by: MACHINE.to_owned(), reason };
     let (effect, month, fen) = (Effect::Raise, newest.due.month, newest.raised_fen);
     let from = rates.first().map(|rate| rate.from);

@@ -170,13 +170,13 @@ fn steps_keep_their_places_and_the_room_its_bytes() {
         ClaimStep::Lives("c1".to_owned()),
     ];
     for (place, step) in (1_u8..).zip(&places) {
-        let bytes = postcard::to_stdvec(step).unwrap();
+        let bytes = postcard::to_vec(step).unwrap();
         assert_eq!(bytes[0], place, "{step:?}");
         assert_eq!(&postcard::from_bytes::<ClaimStep>(&bytes).unwrap(), step);
     }
     let mut district = District::with(BORN, OLD_AGE);
     district.granted("2026-05-10");
-    let bytes = postcard::to_stdvec(&district.claims).unwrap();
+    let bytes = postcard::to_vec(&district.claims).unwrap();
     let stored = postcard::from_bytes::<Claims>(&bytes).unwrap();
     assert!(stored.all().eq(district.claims.all()) && stored.drawn() == district.claims.drawn());
 }

@@ -14,7 +14,7 @@ fn with_lists(mut district: District) -> District {
 /// The same district, as a node has it that opened a snapshot.
 fn restored(district: &District) -> District {
     fn again<T: serde::Serialize + serde::de::DeserializeOwned>(stored: &T) -> T {
-        postcard::from_bytes(&postcard::to_stdvec(stored).unwrap()).unwrap()
+        postcard::from_bytes(&postcard::to_vec(stored).unwrap()).unwrap()
     }
     let claims = again(&district.claims).with_lists(again(district.claims.lists()));
     District { claims, ..district.fork() }

@@ -162,7 +162,7 @@ fn a_person_has_a_line_for_each_policy_and_a_policy_a_list_of_people() {
     let due = entitlements.of("r1", district.now_us, records(rows)).unwrap();
     let lines = due.iter().map(|due| {
         let missing: Vec<&str> = due.missing.iter().map(|lack| lack.fact.as_str()).collect();
-        let next = due.next_date.map(|date| date.to_string()).unwrap_or_default();
+        let next = due.next_date.map_or_default(|date| date.to_string());
         format!(
             "{} {:?} {} [{}] {next}",
             due.policy,

@@ -99,7 +99,7 @@ impl District {
     /// The same made from what is stored.
     pub(crate) fn restored(&self) -> Entitlements {
         let stored = (self.entitlements.texts(), self.entitlements.matching());
-        let stored = postcard::to_stdvec(&stored).unwrap();
+        let stored = postcard::to_vec(&stored).unwrap();
         let (texts, matching): (_, Option<Matching>) = postcard::from_bytes(&stored).unwrap();
         let money = |resident: &str, _: Month, _: &Together| {
             self.money.get(resident).cloned().unwrap_or_default()

@@ -181,7 +181,7 @@ fn everybody_matches_what_a_plain_look_at_the_rows_finds() {
         district.write(table, &simulated.rows(table).unwrap());
     }
     district.settle();
-    assert!(district.entitlements == district.restored());
+    assert_eq!(district.entitlements, district.restored());
     let mut members: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (key, row) in by_key(&simulated, "resident").iter().filter(|(_, row)| lives(row)) {
         let household = text("resident", row, "household_id").to_owned();

@@ -2,7 +2,7 @@
 
 use crate::district::{DAY_US, District, NOON_US, row};
 use crate::sample;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use registers::{FeedRow, FeedSpec, ToldRow};
 use schema::civil;

@@ -93,14 +93,14 @@ fn a_birthday_of_many_is_seen_at_once_and_a_change_in_between_counts() {
             assert_eq!(district.settle(), ["r01 old_age Full None", "r47 old_age Full None"]);
             // Whoever opens a snapshot now goes on from there.
             let restored = district.restored();
-            assert!(restored == district.entitlements);
+            assert_eq!(restored, district.entitlements);
             district.entitlements = restored;
         }
     });
     assert!(entries > 5, "{entries}");
     assert_eq!((said.len(), full(&district)), (PEOPLE / 2 - 1, PEOPLE as u64 - 3));
     assert!(said.iter().all(|said| said.ends_with("old_age None Full")), "{said:?}");
-    assert!(district.entitlements == district.restored());
+    assert_eq!(district.entitlements, district.restored());
 }
 
 #[test]

@@ -129,7 +129,7 @@ fn there_is_a_bit_for_each_policy_and_no_more() {
     let third = entitlements.texts().current("p3").unwrap().digest.clone();
     entitlements.withdraw(at, ("p3", &third), ("li", "full"), changes).unwrap();
     assert_eq!(entitlements.approve(at, which, "li", changes).unwrap().slot, Some(3));
-    let stored = postcard::to_stdvec(entitlements.texts()).unwrap();
+    let stored = postcard::to_vec(entitlements.texts()).unwrap();
     assert_eq!(&postcard::from_bytes::<PolicyTexts>(&stored).unwrap(), entitlements.texts());
 }
 

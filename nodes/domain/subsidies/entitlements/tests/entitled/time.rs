@@ -33,7 +33,7 @@ fn a_birthday_changes_what_somebody_is_given_without_any_row() {
     district.now_us += 1_000_000;
     assert_eq!(district.settle(), ["r1 old_age None Full"]);
     assert!(district.settle().is_empty());
-    assert!(district.entitlements == district.restored());
+    assert_eq!(district.entitlements, district.restored());
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn a_version_governs_from_its_month_and_not_before_it_was_known() {
     for (days, want) in [(16, 0), (34, 0), (35, 1), (36, 0)] {
         district.now_us = NOON_US + days * DAY_US;
         assert_eq!(district.settle().len(), want, "{days} days later");
-        assert!(district.entitlements == district.restored());
+        assert_eq!(district.entitlements, district.restored());
     }
 }
 
@@ -89,7 +89,7 @@ fn an_assessment_counts_to_the_end_of_its_last_month() {
     for (days, want) in [(20, None), (46, None), (47, Some("r1 care Full None"))] {
         district.now_us = NOON_US + days * DAY_US;
         assert_eq!(district.settle(), Vec::from_iter(want), "{days} days later");
-        assert!(district.entitlements == district.restored());
+        assert_eq!(district.entitlements, district.restored());
     }
 }
 
@@ -110,5 +110,5 @@ fn who_has_died_or_moved_away_is_entitled_to_nothing() {
     assert_eq!(district.settle(), ["r1 hardship Full None"]);
     district.now_us += 5 * DAY_US;
     assert_eq!(district.settle(), ["r2 hardship Full None"]);
-    assert!(district.entitlements == district.restored());
+    assert_eq!(district.entitlements, district.restored());
 }

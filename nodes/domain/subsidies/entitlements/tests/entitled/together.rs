@@ -68,7 +68,7 @@ fn of_two_amounts_the_higher_one_is_due_by_month() {
     district.now_us += 47 * crate::district::DAY_US;
     assert_eq!(district.settle(), ["r1 old_age None Full", "r1 care Full None"]);
     assert_eq!(lines(&district), [none("old_age"), (Matched::Full, 10_000, String::new())]);
-    assert!(district.entitlements == district.restored());
+    assert_eq!(district.entitlements, district.restored());
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn what_one_policy_pays_is_income_in_the_needs_of_another() {
     let District { entitlements, registers, .. } = &mut district;
     entitlements.look_at("r2", &registers.rows);
     assert_eq!(district.settle(), ["r1 poor Full None", "r2 poor Full None"]);
-    assert!(district.entitlements == district.restored());
+    assert_eq!(district.entitlements, district.restored());
 
     let money = |resident: &str, _: Month, _: &Together| {
         district.money.get(resident).cloned().unwrap_or_default()

@@ -249,7 +249,7 @@ fn a_refused_step_changes_nothing() {
     let (mut desk, march) = (Desk::funded(10_000), month("2027-03"));
     desk.sent("sent", march, [due("a", march, 5_000)]);
     desk.draft("drafted", march, [due("b", march, 9_000)]).unwrap();
-    let before = postcard::to_stdvec(&desk.payouts).unwrap();
+    let before = postcard::to_vec(&desk.payouts).unwrap();
     desk.changes.take();
     let new_policy = Due { policy: "new".to_owned(), ..due("c", march, 0) };
     assert!(desk.draft("x", march, [new_policy, due("a", march, 5_000)]).is_err());
@@ -262,7 +262,7 @@ fn a_refused_step_changes_nothing() {
     let less =
         PayoutStep::Fund { policy, year: 2027, from_fen: 10_000, to_fen: 4_999, actor, reason };
     assert!(said(desk.step(less)).contains("spent already"));
-    assert_eq!(postcard::to_stdvec(&desk.payouts).unwrap(), before);
+    assert_eq!(postcard::to_vec(&desk.payouts).unwrap(), before);
     assert!(desk.changes.take().is_empty());
 }
 
@@ -321,7 +321,7 @@ fn what_comes_back_after_a_batch_was_closed_is_paid_again_once() {
     assert_eq!((answered.taken, answered.known, answered.odd.len()), (0, 1, 3));
     let (paid_before, budget) = (desk.balance(&Account::Paid), desk.budget());
     // Another node goes on with what a snapshot has.
-    let kept = postcard::to_stdvec(&(&desk.payouts, desk.payouts.kept())).unwrap();
+    let kept = postcard::to_vec(&(&desk.payouts, desk.payouts.kept())).unwrap();
     let (mut payouts, kept): (Payouts, Kept) = postcard::from_bytes(&kept).unwrap();
     payouts.extension = desk.payouts.extension.clone();
     desk.payouts = payouts.with_kept(kept);
@@ -389,7 +389,7 @@ fn draft_in_steps(mut desk: Desk, people: &[&str]) {
     steps.payouts.leave_draft("c");
     let done = steps.payouts.end_draft(at, &mut steps.changes).unwrap();
     assert_eq!(done, Done::Batch(Box::new(at_once.unwrap())));
-    assert!(steps.payouts == desk.payouts);
+    assert_eq!(steps.payouts, desk.payouts);
     steps.payouts.begin_draft("m3x", march, "wang");
     steps.payouts.draft_on(&mut [due("a", march, 5_000)].into_iter());
     let refused = steps.payouts.end_draft(at, &mut steps.changes);

@@ -5,7 +5,7 @@ use payouts::{
     Account, BankLine, Book, Books, Due, Form, Leg, Month, Part, PayoutStep, Payouts, Standing,
     Tally, Word,
 };
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
@@ -60,10 +60,10 @@ impl Bank {
 
 /// Another leader, with the state out of its own snapshot.
 fn restored(payouts: &Payouts) -> Payouts {
-    let bytes = postcard::to_stdvec(payouts).unwrap();
+    let bytes = postcard::to_vec(payouts).unwrap();
     let mut back: Payouts = postcard::from_bytes(&bytes).unwrap();
     back.extension = payouts.extension.clone();
-    assert_eq!(postcard::to_stdvec(&back).unwrap(), bytes);
+    assert_eq!(postcard::to_vec(&back).unwrap(), bytes);
     back
 }
 

@@ -2,7 +2,7 @@
 
 use crate::desk::{Desk, due, month, paid, returned};
 use payouts::{Account, BatchState, Due, PayoutStep, Reviewed};
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 const PEOPLE: [&str; 4] = ["a", "ab", "b", "c"];

@@ -51,7 +51,7 @@ fn year(monthly: usize) -> Payouts {
     let sum: i64 = dues(monthly, month("2027-01")).map(|due| due.fen).sum();
     assert_eq!(desk.balance(&Account::Paid), 12 * sum);
     desk.adds_up();
-    let bytes = postcard::to_stdvec(&desk.payouts).unwrap().len();
+    let bytes = postcard::to_vec(&desk.payouts).unwrap().len();
     println!("{} payouts in {:?}, {bytes} bytes stored", 12 * monthly, begun.elapsed());
     // However many months there are, a person has one run a policy and amount.
     assert_eq!(desk.payouts.sizes(), (0, monthly, monthly));

@@ -97,9 +97,9 @@ impl Scope<'_> {
             },
             Node::Table(by, rows) => match self.number(*by) {
                 None => self.missing(*by, member),
-                Some(value) => row_of(rows, value)
-                    .map(|row| self.missing(rows[row].gives, member))
-                    .unwrap_or_default(),
+                Some(value) => {
+                    row_of(rows, value).map_or_default(|row| self.missing(rows[row].gives, member))
+                }
             },
             Node::Sum(of) | Node::Count(of) | Node::Any(of) | Node::All(of) => each_member(*of),
             // A part of a condition that is settled asks for nothing.

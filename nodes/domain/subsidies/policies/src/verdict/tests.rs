@@ -121,7 +121,7 @@ fn the_short_form_answers_as_the_long_one_does() {
             let own: Vec<Given> = facts.own.iter().map(|fact| drawn.given(&fact.name)).collect();
             let members: Vec<Given> =
                 (0..drawn.below(3)).map(|_| drawn.given("子女出生")).collect();
-            let members = Some(members.as_slice()).filter(|_| drawn.below(9) > 0);
+            let members = (drawn.below(9) > 0).then_some(members.as_slice());
             let people = People { own: &own, members, member_facts: 1, other_help: 0 };
             let month = Month::parse("2026-01").unwrap().plus(drawn.below(60) as i32);
             let verdict = |month| long(&policy.in_force(month, Date::LAST).unwrap(), &people);
