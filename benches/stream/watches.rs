@@ -72,7 +72,7 @@ impl Watches {
 
     /// A packet a second from each watch, from its own place in the recording.
     fn packets(&self) -> impl Iterator<Item = Event> {
-        let seconds: Vec<&[f32]> = self.samples.as_chunks::<{ 3 * RATE_HZ }>().0.iter().collect();
+        let (seconds, _) = self.samples.as_chunks::<{ 3 * RATE_HZ }>();
         let (begun_us, count) = (replica::clock::now_us() - SECOND_US, self.devices.len());
         (0..).map(move |number: usize| Event {
             event_id: number.to_string(),

@@ -5,6 +5,18 @@ use raft::{Error, Member, Role};
 
 use crate::nodes::{Group, LONG, eventually, settings, start};
 
+/// Otherwise a first leader could take its new group for one of an older program.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_founder_has_the_identity_before_anything_is_applied() {
+    let dir = tempfile::tempdir().unwrap();
+    let founder = start(settings(&dir, 1)).await.unwrap();
+    let absent = Member::new(launcher::reserve_address().to_string());
+    assert!(!founder.raft.has_identity());
+    founder.raft.bootstrap([(1, founder.member()), (2, absent)].into()).await.unwrap();
+    eventually("the identity", || founder.raft.has_identity()).await;
+    founder.raft.shutdown().await.unwrap();
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_joins_votes_and_leaves() {
     let mut group = Group::found(|_| {}).await;

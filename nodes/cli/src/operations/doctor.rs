@@ -23,7 +23,7 @@ const HEADINGS: [&str; 6] = ["severity", "check", "node", "summary", "detail", "
 /// What one node said.
 pub(super) struct Answer {
     pub(super) status: StatusResponse,
-    /// `None` from a program that is too old to be asked.
+    /// `None` if this account may not ask for it.
     pub(super) diagnosis: Option<DiagnoseResponse>,
     /// How far its clock is at least ahead of this machine's, or behind.
     clock_ahead_us: i64,
@@ -32,7 +32,7 @@ pub(super) struct Answer {
 
 impl Answer {
     pub(super) fn build(&self) -> String {
-        let commit = self.diagnosis.as_ref().map_or("an older commit", |it| &it.commit);
+        let commit = self.diagnosis.as_ref().map_or("commit not shown", |it| &it.commit);
         format!("{} ({commit})", self.status.version)
     }
 }
@@ -188,8 +188,9 @@ fn has_answered(answers: &[Answer], id: u64) -> bool {
 fn of_node(answer: &Answer) -> Vec<Finding> {
     let id = answer.status.node_id;
     let Some(diagnosis) = &answer.diagnosis else {
-        let summary = "the program is too old to be asked, so nothing was checked";
-        return vec![Finding::unknown("nodes", summary, "Upgrade this node.").on_node(id)];
+        let summary = "this account may not ask for a diagnosis, so nothing was checked";
+        let advice = "Sign in as an operator or a monitor.";
+        return vec![Finding::unknown("nodes", summary, advice).on_node(id)];
     };
     let mut findings = diagnosis.findings.clone();
     if answer.keys.is_none() {

@@ -430,20 +430,23 @@ def test_a_receiver_that_does_not_listen_and_half_a_rotation_of_keys_are_found(s
         assert [each["node"] for each in finds(site, "keys", "could not start from its key file")] == [3]
 
 
-def test_a_node_that_is_too_old_to_be_asked_is_not_well(site):
-    """The stand-in is a sole member that answers `Status` only, as programs before 1.1 do."""
+@pytest.mark.parametrize(("code", "cause"), [
+    (grpc.StatusCode.UNIMPLEMENTED, "it is older"), (grpc.StatusCode.PERMISSION_DENIED, "this account may not ask")])
+def test_a_node_that_gives_no_diagnosis_is_not_well(site, code, cause):
+    """The stand-in is a sole member that answers `Status` only."""
     status = site.api("Cluster/Status")
     status.node_id = status.leader_id = 1
     del status.members[1:]
     status.members[0].behind, status.members[0].state = 0, "up"
     answer = grpc.unary_unary_rpc_method_handler(lambda *_: status.SerializeToString())
-    handler = grpc.method_handlers_generic_handler("hearth.v1.Cluster", {"Status": answer})
+    refusal = grpc.unary_unary_rpc_method_handler(lambda _, call: call.abort(code, ""))
+    handler = grpc.method_handlers_generic_handler("hearth.v1.Cluster", {"Status": answer, "Diagnose": refusal})
     server = grpc.server(ThreadPoolExecutor(1), [handler])
     address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
     server.start()
     try:
         doctor = site.secure.run("doctor", "--addr", address)
-        assert doctor.returncode != 0 and "all is well" not in doctor.stdout, doctor
+        assert doctor.returncode != 0 and cause in doctor.stdout + doctor.stderr, doctor
         assert "all is well" not in site.secure.run("status", "--addr", address).stdout
     finally:
         server.stop(0)
