@@ -15,7 +15,8 @@ pub const DAMAGED: i32 = 5;
 /// `HEARTH_BIN`, or the program of the same build profile as this test.
 #[expect(clippy::disallowed_methods, reason = "which program is tested")]
 pub fn program() -> PathBuf {
-    let beside = std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join("hearth");
+    // This test is in <profile>/build/<package>/<hash>/out.
+    let beside = std::env::current_exe().unwrap().ancestors().nth(5).unwrap().join("hearth");
     let program = std::env::var_os("HEARTH_BIN").map_or(beside, PathBuf::from);
     assert!(program.is_file(), "{} is not built: run `make program`", program.display());
     program
