@@ -83,8 +83,8 @@ class Events:
         """Adds live events. Active models score them, and may open cases."""
         return self._append(frame, time, key, is_history=False)
 
-    def event(self, key: Union[str, int], /, *, id: Union[str, int, None] = None,
-              time: Optional[datetime] = None, **fields: Union[float, str, None]) -> Event:
+    def new_event(self, key: Union[str, int], /, *, id: Union[str, int, None] = None,
+                  time: Optional[datetime] = None, **fields: Union[float, str, None]) -> Event:
         """An event of now, or of `time`, with values for some of the columns. It is sent by `Model.decide`.
 
         To retry from another process, give the same `id` and `time`."""

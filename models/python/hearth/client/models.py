@@ -150,7 +150,7 @@ class Model:
         return scores.prediction(self._session, answer)
 
     def decide(self, event: Event, entity: Union[str, int, None] = None, /, **request: float) -> scores.Prediction:
-        """Stores an event of `Events.event`, and scores its key, or `entity`, as it was right after that event."""
+        """Stores an event of `Events.new_event`, and scores its key, or `entity`, as it was right after that event."""
         answer = self._session.call("Scores/Decide", model=self.name, version=self._version, events=event.messages(),
                                     entity=None if entity is None else str(entity), request=request)
         self._session.changed_at = answer.log_index

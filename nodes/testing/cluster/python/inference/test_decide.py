@@ -61,7 +61,8 @@ def test_each_of_several_senders_on_a_new_key_gets_its_own_score(site):
         with connect(site.till, slice(sender % 3, sender % 3 + 1)) as h:
             model, claims = h.model("claim"), h.entity("card").events()
             amounts = range(sender * 25, sender * 25 + 25)
-            return [(yuan, model.decide(claims.event(500, yuan=yuan, dish="soup"), extra=0).score) for yuan in amounts]
+            return [(yuan, model.decide(claims.new_event(500, yuan=yuan, dish="soup"), extra=0).score)
+                    for yuan in amounts]
 
     with ThreadPoolExecutor(4) as pool:
         answers = [answer for own in pool.map(send, range(4)) for answer in own]
@@ -70,18 +71,18 @@ def test_each_of_several_senders_on_a_new_key_gets_its_own_score(site):
 
 
 def test_an_event_counts_although_its_senders_clock_is_ahead(site):
-    event = site.claims.event(501, yuan=7, time=pd.Timestamp.now("UTC") + pd.Timedelta("2min"))
+    event = site.claims.new_event(501, yuan=7, time=pd.Timestamp.now("UTC") + pd.Timedelta("2min"))
     assert site.h.model("claim").decide(event, extra=0).score == approx(1.007, abs=1e-4)
 
 
 def test_a_retry_gets_the_first_answer_from_every_node_and_after_an_activation(site):
-    model, event = site.h.model("claim"), site.claims.event(502, yuan=10)
+    model, event = site.h.model("claim"), site.claims.new_event(502, yuan=10)
     first = model.decide(event, extra=2)
     assert (first.score, first.version) == (approx(3.01, abs=1e-4), "1")
     site.approver.model("claim", 2).activate(force=True, reason="a test")
     try:
         until(lambda: model.score_one(502, extra=0).version == "2", "version 2 answers")
-        assert model.decide(site.claims.event(502, yuan=20), extra=2).score == approx(-2, abs=1e-4)
+        assert model.decide(site.claims.new_event(502, yuan=20), extra=2).score == approx(-2, abs=1e-4)
         for node in range(3):
             with connect(site.till, slice(node, node + 1)) as h:
                 assert h.model("claim").decide(event, extra=2) == first
@@ -104,7 +105,7 @@ def test_over_http_with_an_explanation_and_an_outcome(site):
 
 
 def test_a_refused_request_stores_only_its_alarms(site):
-    event = site.claims.event(504, yuan=1)
+    event = site.claims.new_event(504, yuan=1)
     with pytest.raises(InvalidInputError, match="needs request value `extra`"):
         site.h.model("claim").decide(event)
     with pytest.raises(grpc.RpcError, match="event 1: "):
@@ -123,16 +124,17 @@ def test_a_refused_request_stores_only_its_alarms(site):
 def test_it_takes_the_rights_to_send_and_to_score(site, role):
     with pytest.raises(grpc.RpcError, match="PERMISSION_DENIED"):
         site.owner.account(f"only-{role}", role, program=True)(
-            "Scores/Decide", model="claim", request={"extra": 0}, events=site.claims.event(505, yuan=1).messages())
+            "Scores/Decide", model="claim", request={"extra": 0},
+            events=site.claims.new_event(505, yuan=1).messages())
     assert stored(site, 505) == 0
 
 
 def test_a_retry_outlives_the_leader(site):
-    cluster, event = site.owner.secure.cluster, site.claims.event(506, yuan=30)
+    cluster, event = site.owner.secure.cluster, site.claims.new_event(506, yuan=30)
     leader = site.owner("Cluster/Status").leader_id - 1
     with connect(site.till, slice(leader, leader + 1)) as h:
         first = h.model("claim").decide(event, extra=0)
     os.kill(cluster.nodes[leader]["pid"], signal.SIGKILL)
     with connect(site.till) as h:
-        assert h.model("claim").decide(site.claims.event(506, yuan=5), extra=0).score == approx(2.005, abs=1e-4)
+        assert h.model("claim").decide(site.claims.new_event(506, yuan=5), extra=0).score == approx(2.005, abs=1e-4)
         assert h.model("claim").decide(event, extra=0) == first
