@@ -6,6 +6,7 @@ import time
 
 from api_client import Api, load_district
 from browser import chromium
+from launcher import until
 from secure_cluster import secure_cluster
 
 ALARM = {"event": {"type": "alarm", "attributes": {"alarm": "general"}}, "device": {"uniqueId": "d00"},
@@ -47,7 +48,8 @@ def test_a_sender_is_tried_and_connected_and_its_alarm_shows_its_position(tmp_pa
         browser.fill("选项（每行一个", " ")
         browser.click("确认")
         browser.see("已在所有节点生效")
-        assert api("Sources/Get", name="watches").settings.options == []
+        # The first save's message can still be on the screen.
+        until(lambda: api("Sources/Get", name="watches").settings.options == [], "the option is deleted", 10)
         [case] = [it for it in api("Alerts/List").alerts if it.kind == "sos"]
         browser.sign_in(secure, "night", "duty_officer", at=f"/desk/{case.alert_id}")
         browser.see("定位 31.23456, 121.40000 ±12 m")
