@@ -58,12 +58,14 @@ pub(super) fn goes(state: &State, notice: &Notice, restored: &Restored, hold: &H
     renewed.contains(&alert.alert_id) && still_goes(state, notice, restored.restored_us, false)
 }
 
-/// An alarm that joins an unanswered case makes no notice and no line of its history, because people are taken to
-/// know of the case. Here nobody has been reached since the restore.
+/// An alarm that joins an unanswered case makes no notice, and at most a line of its history, because people are
+/// taken to know of the case. Here nobody has been reached since the restore.
 fn is_renewed(alert: &Alert, restored: &Restored) -> bool {
     let last_line = alert.history.last().map_or(0, |it| it.log_index);
+    let has_new_line =
+        alert.last_new_alarm().is_some_and(|it| it.log_index > restored.restored_index);
     alert.condition == Condition::Firing
-        && alert.log_index > last_line.max(restored.restored_index)
+        && (has_new_line || alert.log_index > last_line.max(restored.restored_index))
         && alert.told.iter().all(|it| it.reached_us < restored.restored_us)
 }
 

@@ -28,7 +28,7 @@ impl Alert {
         lines.filter(|line| is_new_alarm(line)).map(|line| line.at_us).min()
     }
 
-    fn last_new_alarm(&self) -> Option<&Transition> {
+    pub fn last_new_alarm(&self) -> Option<&Transition> {
         self.history.iter().rfind(|line| is_new_alarm(line))
     }
 
