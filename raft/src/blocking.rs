@@ -7,6 +7,6 @@ pub(crate) use tokio::task::spawn_blocking;
 #[cfg(feature = "sim")]
 pub(crate) fn spawn_blocking<T>(
     work: impl FnOnce() -> T,
-) -> std::future::Ready<Result<T, std::convert::Infallible>> {
+) -> std::future::Ready<Result<T, tokio::task::JoinError>> {
     std::future::ready(Ok(work()))
 }
