@@ -45,8 +45,10 @@ impl Reviewer for OperationsApi {
             let undo = Undo::new(&self.replica.machine().read());
             return undo.lost_by(import);
         }
+        // In this order, a cover that another change adds between the two readings is not taken for a loss.
+        let before = coverage(self, None).covered();
         let after = coverage(self, Some(command));
-        coverage(self, None).covered().into_iter().filter(|it| !after.has(it)).collect()
+        before.into_iter().filter(|it| !after.has(it)).collect()
     }
 }
 
