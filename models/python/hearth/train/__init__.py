@@ -28,7 +28,7 @@ RECIPES = {"fall_risk": FALL_RISK, "subsidy_triage": SUBSIDY_TRIAGE, "satisfacti
 # By model and family. The first family is the one in the zoo.
 TRAINERS: dict[str, dict[str, Callable[[Source, Options, str], Candidate]]] = {
     "fall_risk": {"trees": fall_risk.fit, "scorecard": partial(residents.fit, FALL_RISK)},
-    "fall_detect": dict.fromkeys(fall_detect.FALSE_A_DAY, fall_detect.fit),
+    "fall_detect": {"network": fall_detect.fit},
     "home_hazard": {"logistic": home_hazard.fit},
     "subsidy_triage": {"trees": partial(residents.fit, SUBSIDY_TRIAGE)},
     "subsidy_approval": {"logistic": subsidy_approval.fit},

@@ -19,12 +19,14 @@ from .wrist_recordings import Recording
 
 PURPOSE = "Have somebody check on a person whose watch may have sensed a fall. No medical device: it misses some falls."
 DAY_S = 16 * 3600
-# By family, how often ordinary life may reach the threshold. A wearer bears more prompts than a desk bears cases.
-FALSE_A_DAY = {"network": 0.3, "check_in": 1.0}
+# How often ordinary life may reach `ask_score` and `min_score`. A wearer bears more prompts than a desk bears cases.
+PROMPTS_A_DAY, CASES_A_DAY = 0.6, 0.15
+# The bounds of `min_score`. The lower one is taken if there is too little life to tell the thresholds apart.
+MIN_SCORE_LEAST, MIN_SCORE_MOST = 0.85, 0.99
 FRESH_SUSPICIONS_A_DAY, LASTING_SUSPICIONS_A_DAY = 50, 3
 # Ordinary life is repeated, up to four times, until it weighs as much as so many days.
-LIFE_DAYS = 22
-CURVE = (0.5, 0.7, CONFIRMED, 0.9, 0.95)
+LIFE_DAYS = 45
+CURVE = (0.5, 0.7, 0.9, 0.95)
 FOLDS, TAIL, SEED = 4, 12, 1
 RECORDINGS_LEAST, RECORDINGS_MOST = 20, 1_000
 # Falls are the minority, because reasons are measured from the window with the median score.
@@ -34,25 +36,6 @@ FEATURES = [
     Feature("wearable", "", "可穿戴设备", "the device is worn", range=(0, 1)),
     Feature("air", "", "手腕处气压的变化", "the change of air pressure at the wrist", default=None),
 ]
-MANIFEST = f"""priority = "safety"
-missing = "refuse"
-stale = "flag"
-
-[applies]
-wearable = {{ only = [1] }}
-
-[alert]
-min_score = {CONFIRMED}
-kind = "fall"
-severity = "major"
-
-[confirm]
-suspected_score = {SUSPECTED}
-silent_s = 12
-min_peak = {int(10 * IMPACT_G * GRAVITY) / 10}
-
-{manifest_text(FEATURES, {"low": 0.0, "suspected": SUSPECTED, "high": CONFIRMED}, min_change=0.05)}
-air = {{ missing = "default", stale = "default" }}"""
 
 # A `fall` event of a watch marks a confirmed fall. Samples far from any, and from check-ins, are daily life.
 WINDOWS = f"""
@@ -87,7 +70,7 @@ def fit(source: Source, options: Options, family: str) -> Candidate:
             "the cluster holds no samples around a `fall` event of a watch, or of a check-in; by default samples "
             f"expire after a day. Give a file with --recordings. {sensor_rows.SIMULATED_PAST}"
         )
-    return fit_recordings(recordings, options, FALSE_A_DAY[family], len(answered))
+    return fit_recordings(recordings, options, len(answered))
 
 
 def _recorded(source: Source) -> list[Recording]:
@@ -102,7 +85,7 @@ def _recorded(source: Source) -> list[Recording]:
     ]
 
 
-def fit_recordings(recordings: list[Recording], options: Options, false_a_day: float, answered: int = 0) -> Candidate:
+def fit_recordings(recordings: list[Recording], options: Options, answered: int = 0) -> Candidate:
     """Cross-validates by person, then fits on everybody. `answered` of the recordings come from check-ins."""
     fell, subjects = np.array([each.is_fall for each in recordings]), np.array([each.subject for each in recordings])
     gates.enough(int(fell.sum()), int((~fell).sum()), "recordings of falls", RECORDINGS_LEAST)
@@ -119,17 +102,47 @@ def fit_recordings(recordings: list[Recording], options: Options, false_a_day: f
     suspecting = wrist_classifier.fit(examples.early[is_early], examples.role[is_early] == Role.FALL, members=3)
     early, is_fresh = suspecting.logits(examples.early[is_life]), examples.age[is_life] < wrist_network.FRESH
     # Half of the examples are cut off while they are fresh.
-    cuts = (
-        cut_at(logits[is_life], days, false_a_day),
-        cut_at(early[is_fresh], days / 2, FRESH_SUSPICIONS_A_DAY),
-        cut_at(early[~is_fresh], days / 2, LASTING_SUSPICIONS_A_DAY),
+    cuts = wrist_network.Cuts(
+        confirmed=cut_at(logits[is_life], days, PROMPTS_A_DAY),
+        fresh=cut_at(early[is_fresh], days / 2, FRESH_SUSPICIONS_A_DAY),
+        lasting=cut_at(early[~is_fresh], days / 2, LASTING_SUSPICIONS_A_DAY),
     )
+    ringing = _score(np.array(cut_at(logits[is_life], days, CASES_A_DAY)), cuts)
+    min_score = round(float(np.clip(ringing, MIN_SCORE_LEAST, MIN_SCORE_MOST)), 3)
     model = onnx.load_from_string(wrist_network.assemble(confirming(examples, is_learnt, days), suspecting, cuts).onnx)
     origin = options.recordings.name if options.recordings else "the cluster's samples"
     origin = f"{len(fell):,} recordings of {len(set(subjects))} people from {origin}"
     origin += f", {answered:,} of them labelled by check-ins" if answered else ""
-    card = _card(origin, highest[fell] - cuts[0], logits[is_life] - cuts[0], days, false_a_day)
-    return Candidate(model, _golden(recordings, fell), "fall_detect", PURPOSE, MANIFEST, card, measured)
+    card = _card(origin, _score(highest[fell], cuts), _score(logits[is_life], cuts), days, min_score)
+    return Candidate(model, _golden(recordings, fell), "fall_detect", PURPOSE, _manifest(min_score), card, measured)
+
+
+def _score(logits: np.ndarray, cuts: wrist_network.Cuts) -> np.ndarray:
+    """What the graph makes of the confirming classifier's logits."""
+    return np.asarray(1 / (1 + np.exp(cuts.confirmed - logits) * (1 - CONFIRMED) / CONFIRMED))
+
+
+def _manifest(min_score: float) -> str:
+    return f"""priority = "safety"
+missing = "refuse"
+stale = "flag"
+
+[applies]
+wearable = {{ only = [1] }}
+
+[alert]
+ask_score = {CONFIRMED}
+min_score = {min_score}
+kind = "fall"
+severity = "major"
+
+[confirm]
+suspected_score = {SUSPECTED}
+silent_s = 12
+min_peak = {int(10 * IMPACT_G * GRAVITY) / 10}
+
+{manifest_text(FEATURES, {"low": 0.0, "suspected": SUSPECTED, "high": CONFIRMED}, min_change=0.05)}
+air = {{ missing = "default", stale = "default" }}"""
 
 
 def cross_validate(recordings: list[Recording], examples: wrist_examples.Examples) -> tuple[np.ndarray, ...]:
@@ -188,8 +201,8 @@ def _golden(recordings: list[Recording], fell: np.ndarray) -> Table:
     return Table([each.name for each in FEATURES], columns, windows, False)
 
 
-def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float, false_a_day: float) -> str:
-    """`falls` and `life` are logits above the cut."""
+def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float, min_score: float) -> str:
+    """`falls` and `life` are cross-validated scores."""
     lines = [
         "Small networks and boosted trees judge each impact by the 3 seconds before it and the 17 after it. They also "
         "learnt from synthetic variants: softer, slower and bouncing falls, brisker life, and lost packets. "
@@ -197,12 +210,12 @@ def _card(origin: str, falls: np.ndarray, life: np.ndarray, days: float, false_a
         "somebody's life; or a walk, which counts as no case.\n",
         "## Cross-validation\n",
         f"{origin}: {len(falls):,} falls, and {days:.1f} days of 16 hours of ordinary life, in {FOLDS} folds by "
-        f"person. Given a day of life or more, these folds place {CONFIRMED} at about {false_a_day:g} false cases a "
-        "day.\n",
-        "| `alert.min_score` | falls found | false cases a wearer and day |\n|---|---|---|",
+        f"person. Given a day of life or more, these folds place `ask_score` at about {PROMPTS_A_DAY:g} false alarms "
+        f"a day, and `min_score` at about {CASES_A_DAY:g}.\n",
+        "| threshold | falls found | false alarms a wearer and day |\n|---|---|---|",
     ]
-    for score in CURVE:
-        cut = np.log(score / (1 - score) * (1 - CONFIRMED) / CONFIRMED)
-        false = f"{np.sum(life >= cut) / days:.2f}" if days else "not measured"
-        lines.append(f"| {score} | {np.mean(falls >= cut):.3f} | {false} |")
+    keys = {CONFIRMED: ", `ask_score`", min_score: ", `min_score`"}
+    for score in sorted({*CURVE, *keys}):
+        false = f"{np.sum(life >= score) / days:.2f}" if days else "not measured"
+        lines.append(f"| {score}{keys.get(score, '')} | {np.mean(falls >= score):.3f} | {false} |")
     return "\n".join([*lines, "", LIMITS])

@@ -17,7 +17,7 @@ from .wrist_variants import Aftermaths
 LIFE_LEAST_S = 60
 FALL_VARIANTS, OTHER_VARIANTS, LIFE_VARIANTS = 80, 5, 8
 # Many short recordings get fewer variants each, so that each class has about so many at most.
-FALLS_MOST, OTHERS_MOST = 17_000, 2_800
+FALLS_MOST, OTHERS_MOST = 51_000, 2_800
 OFFSETS = np.arange(-BEFORE, AFTER)
 
 

@@ -25,7 +25,7 @@ RANGE_G = 2.0
 PEAK_G = (3.5, 6.0)
 # An impact reaches this magnitude, and is the most violent moment within a second either way.
 IMPACT_G = 1.6
-# Until its aftermath is known, an impact scores at most WAITING.
+# Until its aftermath is known, an impact scores at most WAITING. From CONFIRMED on, the wearer is asked.
 SUSPECTED, WAITING, CONFIRMED = 0.4, 0.45, 0.8
 # For so many steps an impact is suspected more readily, as little is known of it yet.
 FRESH = 7 * RATE_HZ // 2
@@ -73,8 +73,11 @@ class _Graph:
     def clipped(self, samples: str) -> str:
         return self("Clip", samples, -RANGE_G, RANGE_G)
 
+    def dot(self, one: str, other: str) -> str:
+        return self("ReduceSum", self("Mul", one, other), [1])
+
     def length(self, vectors: str) -> str:
-        return self("Sqrt", self("ReduceSum", self("Mul", vectors, vectors), [1]))
+        return self("Sqrt", self.dot(vectors, vectors))
 
     def part(self, series: str, start: int, end: int) -> str:
         return self("Slice", series, [start], [end], [2])
@@ -132,14 +135,22 @@ def _blow(op: _Graph, samples: str) -> list[str]:
     size, halves, phases = op.length(samples), range(-45, 56, 10), (-20, -8, -2, 3, 10, 20)
     jerk, load = op.distance(samples, op.delayed(samples)), op("Abs", op("Sub", size, 1.0))
     before, after = op.unit(means(samples, -55, -25)), op.unit(means(samples, 15, 40))
-    vertical = op("ReduceSum", op("Mul", samples, after), [1])
+    vertical = op.dot(samples, after)
     horizontal = op.distance(samples, op("Mul", vertical, after))
     postures, quarters = op.unit(means(samples, *halves)), op.unit(means(samples, *range(-25, 26, 5)))
     turns, turn = op.distance(postures, op.delayed(postures)), op.distance(before, after)
     path = op("ReduceSum", op.distance(quarters, op.delayed(quarters)), [2])
     jerks, loads = (op.soft(means(each, *phases), 0.03) for each in (jerk, load))
     others = (op("Abs", op("Sub", vertical, 1.0)), horizontal, op("Abs", op("Sub", size, op.delayed(size))))
+    # The course of the blow itself, in moments that are shorter the nearer they are to the impact.
+    moments = (-20, -14, -9, -5, -2, 0, 1, 3, 6, 10, 16)
+    forces = means(samples, *moments)
+    directions = op.unit(forces)
     return [
+        *(op.dot(forces, each) for each in (before, after)),
+        op.length(forces),
+        op.dot(op.part(directions, 0, -1), op.part(directions, 1, len(moments))),
+        op("Log", op("Add", means(jerk, *moments), 0.1)),
         *(op.soft(means(each, *phases), 0.03) for each in others),
         *(op.soft(op.ranked(near(each, -20, 20), [20, 26, 32, 37]), 0.04) for each in (jerk, load)),
         *(op.pooled("Max", near(each, -45, 55), 10) for each in (size, op("Neg", size))),
@@ -242,8 +253,16 @@ class Network:
         return _run(self.onnx, windows, air)[:, 0]
 
 
-def assemble(confirming: Classifier, suspecting: Classifier, cuts: tuple[float, float, float]) -> Network:
-    """`cuts` are the logits from which an impact is confirmed, suspected while it is fresh, and suspected later."""
+@dataclass(frozen=True)
+class Cuts:
+    """The logits from which an impact is confirmed, suspected while it is fresh, and suspected later."""
+
+    confirmed: float
+    fresh: float
+    lasting: float
+
+
+def assemble(confirming: Classifier, suspecting: Classifier, cuts: Cuts) -> Network:
     op, steps = _Graph(), np.arange(STEPS)
     samples = op.samples()
     found = op("Mul", _impacts(op, samples), (steps >= BEFORE) * 1.0)
@@ -260,8 +279,10 @@ def assemble(confirming: Classifier, suspecting: Classifier, cuts: tuple[float, 
         return op("Sigmoid", op("Add", op("Mul", op("Sub", logits, cut), slope), np.log(score / (1 - score))))
 
     aged = op("Concat", summary, op("Log", op("Add", op.number(ages), 10.0)), axis=1)
-    early = scaled(suspecting.write(op, aged), op("Where", op("Less", ages, FRESH), *cuts[1:]), 3.0, SUSPECTED)
-    final = scaled(op("Add", confirming.write(op, summary), _air_evidence(op, places, ages)), cuts[0], 1.0, CONFIRMED)
+    early_cut = op("Where", op("Less", ages, FRESH), cuts.fresh, cuts.lasting)
+    early = scaled(suspecting.write(op, aged), early_cut, 3.0, SUSPECTED)
+    evidence = op("Add", confirming.write(op, summary), _air_evidence(op, places, ages))
+    final = scaled(evidence, cuts.confirmed, 1.0, CONFIRMED)
     scores = op("Where", op("Less", ages, AFTER), op("Min", early, WAITING), final)
     spread = op("Reshape", op("ScatterND", flags, places, op("Reshape", scores, [-1])), [-1, STEPS])
     op("ReduceMax", op("Mul", spread, found), axes=[1])

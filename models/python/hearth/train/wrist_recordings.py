@@ -36,9 +36,11 @@ class Recording:
         return np.asarray(GRAVITY * self.at(ends[:, None] + np.arange(1 - STEPS, 1) / RATE_HZ), dtype=np.float32)
 
     def impact_s(self) -> float:
-        """The most violent quarter of a second."""
-        size = np.minimum(np.linalg.norm(self.even(), axis=1), 4)
-        return float(smooth(size[:, None], 5).argmax() / RATE_HZ)
+        """The most violent quarter of a second after which the wrist calms down, as it does not after a stride."""
+        size = np.minimum(np.linalg.norm(self.even(), axis=1, keepdims=True), 4)
+        unrest = smooth(np.abs(size - 1), 2 * RATE_HZ)
+        later = unrest.take(np.arange(len(size)) + 2 * RATE_HZ, axis=0, mode="clip")
+        return float((smooth(size, 5) - 2 * later).argmax() / RATE_HZ)
 
 
 def read(path: Path) -> list[Recording]:
