@@ -1,10 +1,18 @@
-//! The view of `home_hazard` on made-up lives. A stillness of 1 is the band `medium`, and 2 opens a case.
+//! The view of `home_hazard` on made-up lives.
 
 use features::{DeviceId, FeatureView, Store};
 use schema::calendar::{DAY_US, HOUR_US};
 use schema::{EntityKind, Kind};
 
 const VIEW: &str = include_str!("../../models/python/hearth/train/views/home_hazard.toml");
+
+/// What a stillness leads to, by the thresholds of the manifest.
+#[derive(Debug, PartialEq)]
+enum Step {
+    Nothing,
+    Ask,
+    Ring,
+}
 
 /// Times are hours from the start of the last day.
 struct Home {
@@ -52,35 +60,52 @@ impl Home {
         self.store.read(&self.view, "home", time_us(hour), &()).values[at]
     }
 
-    fn stillness(&self, hour: impl Into<f64>) -> f32 {
-        self.read("stillness", hour.into())
+    fn step(&self, hour: impl Into<f64>) -> Step {
+        match self.read("stillness", hour.into()) {
+            ..0.4 => Step::Nothing,
+            0.4..2.9 => Step::Ask,
+            _ => Step::Ring,
+        }
     }
 }
 
 #[test]
-fn a_usual_sleep_is_low_and_not_getting_up_is_a_case() {
+fn a_usual_sleep_is_nothing_and_not_getting_up_asks_before_it_rings() {
     for (from, to) in [(5, 19), (8, 17), (11, 26), (20, 32)] {
         let home = Home::up(from, to, f64::from(to));
-        assert!((to..=from + 25).all(|hour| home.stillness(hour) < 0.5), "{from} to {to}");
-        assert!(home.stillness(from + 29) >= 2.0, "{from} to {to}");
+        assert!((to..=from + 24).all(|hour| home.step(hour) == Step::Nothing), "{from} to {to}");
+        assert_eq!(home.step(f64::from(from) + 25.5), Step::Ask, "{from} to {to}");
+        assert_eq!(home.step(from + 27), Step::Ring, "{from} to {to}");
     }
 }
 
 #[test]
 fn stillness_does_not_expire() {
     let home = Home::up(7, 22, 10.0);
-    assert!((16..600).all(|hour| home.stillness(hour) >= 2.0));
-    assert!((600..2_000).step_by(7).all(|hour| home.stillness(hour) > 1.0));
+    assert!((16..2_000).step_by(7).all(|hour| home.step(hour) == Step::Ring));
 }
 
 #[test]
-fn stray_movements_in_an_empty_home_open_no_case() {
+fn a_departure_postpones_both_steps() {
     let mut home = Home::up(7, 22, 10.0);
     home.see(Kind::Door, 10.01);
-    assert!(home.stillness(24) < 0.5);
-    for hours in [12, 39, 44, 200, 700, 1_500].windows(2) {
-        home.see(Kind::Motion, f64::from(hours[0]));
-        assert!((hours[0]..hours[1]).all(|hour| home.stillness(hour) < 2.0), "{hours:?}");
+    assert_eq!([13.5, 19.0, 22.0].map(|it| home.step(it)), [Step::Nothing, Step::Ask, Step::Ring]);
+}
+
+#[test]
+fn steps_and_breathing_postpone_for_a_time_and_air_pressure_does_not() {
+    for (kind, value, hour, step) in [
+        (Kind::Steps, 100.0, 28, Step::Nothing),
+        (Kind::Steps, 100.0, 34, Step::Ring),
+        (Kind::Respiration, 15.0, 22, Step::Nothing),
+        (Kind::Respiration, 15.0, 28, Step::Ring),
+        (Kind::Pressure, 101_300.0, 16, Step::Ring),
+    ] {
+        let mut home = Home::up(7, 22, 10.0);
+        for at in 11..=hour {
+            home.report("other", kind, f64::from(at), value);
+        }
+        assert_eq!(home.step(hour), step, "{kind:?} until {hour}");
     }
 }
 
@@ -91,7 +116,7 @@ fn a_collapse_just_after_coming_home_is_a_case() {
         home.see(Kind::Door, 10.01);
         home.see(Kind::Door, back);
         home.see(Kind::Motion, back + seconds / 3600.0);
-        assert!(home.stillness(back + within) >= 2.0, "{back}");
+        assert_eq!(home.step(back + within), Step::Ring, "{back}");
     }
 }
 

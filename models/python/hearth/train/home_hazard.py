@@ -13,10 +13,12 @@ from .candidate import Candidate, Feature, Options, manifest_text
 from .measured import Measured
 from .source import Rows, Source
 
-PURPOSE = "Order homes by how likely they need somebody now. The rules run beside it; a low score is no all-clear."
+PURPOSE = "Order homes by how likely they need somebody now. A low score is no all-clear."
+# A little under the view's two levels of stillness, which are 0.5 and 3.
+ASKS_FROM, RINGS_FROM = 0.4, 2.9
 # By feature: the prior weight, the value at which somebody should look, what that value stands for, and the reason.
 SIGNS = {
-    "stillness": (2.85, 2.0, "a case is due", "长时间无人活动", "no sign of life for unusually long"),
+    "stillness": (2.85, 3.0, "a case is due", "长时间无人活动", "no sign of life for unusually long"),
     "gas": (1.8, 3.0, "10 %LEL", "燃气浓度偏高", "gas in the air"),
     "carbon_monoxide": (0.55, 9.5, "100 ppm", "一氧化碳浓度偏高", "carbon monoxide in the air"),
     "smoke": (4.5, 1.4, "two readings", "烟雾报警", "smoke"),
@@ -32,7 +34,7 @@ SIGNS = {
     "tamper": (2.0, 1.0, "one event", "设备被拆动", "a device was tampered with"),
 }
 UNCERTAINTY = 0.1
-# The view scales stillness so that 1 is `medium` and only a due case is `high`, which a fit must not change.
+# The view scales stillness so that asking is `low` and ringing is `high`, which a fit must not change.
 STILLNESS_DEVIATION = 0.001
 # Call-outs are no sample of ordinary moments, so they hardly move the score of a quiet home.
 INTERCEPT, INTERCEPT_DEVIATION = -5.0, 0.05
@@ -44,17 +46,14 @@ LIMITS = """## Limits
 
 - The prior weights are this project's proposals, set by the thresholds of the safety rules. The score is not \
 calibrated to how rare emergencies are: most long silences turn out to be harmless.
-- It opens a case only for stillness, of kind `inactivity`, which is one case with the rule's. Other hazards raise the \
-score, and the rules open their cases.
-- In most homes a case takes almost 12 hours. The band `medium` comes earlier.
-- A silence that begins at the front door, or after a day with very little activity, may reach only `medium`. \
-Somebody who leaves by a door that reports as a `contact` gets a false case.
+- It asks and rings only for stillness. Other hazards raise the score, and the rules open their cases.
+- Somebody who is away for a day without a recorded absence gets a false case.
 - Stillness is not measured during an absence or an outage, or while the home's heartbeats are missing. Without \
 heartbeats, one home's broken connection looks like a collapse.
-- Anybody's movement is a sign of life, so a partner or a pet hides a collapse. So do breathing in bed and a motion \
-sensor that keeps reporting 0.
+- Anybody's movement is a sign of life, so a partner or a pet hides a collapse. So does a sensor that keeps \
+reporting 1, unless its mapping sets `only_changes`.
 - Breathing is ignored while all sensors that report `bed` say that it is empty.
-- The band is `unknown` instead of `low` while stillness is not measured."""
+- The band is `unknown` instead of `low` while stillness is not measured, and the inactivity rules apply."""
 
 
 def fit(source: Source, options: Options, _family: str) -> Candidate:
@@ -98,18 +97,19 @@ def _fit(rows: Rows) -> Linear:
 
 
 def _manifest(model: Linear) -> str:
-    """The alert begins at the same stillness whatever the weights are."""
-    stillness = SIGNS["stillness"][1]
-    min_score = round(float(sigmoid(model.intercept + model.weights[0] * stillness)), 4)
+    """Asking and ringing begin at the same stillness whatever the weights are."""
+    ask_score, min_score = sigmoid(model.intercept + model.weights[0] * np.array([ASKS_FROM, RINGS_FROM]))
     features = [Feature(name, "", zh, en, range=(0, 100)) for name, (*_, zh, en) in SIGNS.items()]
     return f"""priority = "safety"
 missing = "flag"
 
 [alert]
-min_score = {min_score}
+ask_score = {ask_score:.4f}
+min_score = {min_score:.4f}
 kind = "inactivity"
 severity = "major"
-applies.stillness = {{ from = {stillness} }}
+applies.stillness = {{ from = {ASKS_FROM} }}
+replaces_rules = true
 
 [coverage]
 all_of = ["stillness"]

@@ -157,7 +157,7 @@ def test_every_hazard_moves_the_score_is_its_reason_and_leaves_its_case_to_the_r
 
 
 def test_a_detected_fall_is_one_case_of_its_home_and_has_its_own_time(site, zoo):
-    rows = csv.DictReader((zoo / "fall_detect_2/golden.csv").read_text("utf-8").splitlines())
+    rows = csv.DictReader((zoo / "fall_detect_4/golden.csv").read_text("utf-8").splitlines())
     fall = np.float32(max(rows, key=lambda row: float(row["score"]))["wrist"].split()).reshape(-1, 3)
     add_homes(site, ["fell-late", "fell-long-ago"], kind="wear")
     load(site, "resident", [{"resident_key": "a-child", "household_id": "fell-late", "birth_ym": "2015-01"}])
@@ -177,12 +177,14 @@ def test_a_detected_fall_is_one_case_of_its_home_and_has_its_own_time(site, zoo)
 
 
 def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(site):
-    keys, last = ["still-hot", "still-in", "still-offline", "still-out"], now_us() - 14 * HOUR
+    keys, last = ["still-hot", "still-in", "still-offline", "still-out"], now_us() - 11 * HOUR
     add_homes(site, keys)
     # This home reaches the alert's score before the alert applies to it.
     send(site, [event("still-hot", "temperature", now_us(), value=70)])
     wait_scored(site, "home_hazard", "still-hot", "score > 0.8")
     events = [event("still-out", "door", last - 30 * SECOND), event("still-offline", "heartbeat", last)]
+    # After a departure the model would only ask by now, and a cold, damp room must not make that a case.
+    events += [event("still-out", "temperature", now_us(), value=5), event("still-out", "humidity", now_us(), value=99)]
     for key in keys:
         events += [event(key, "motion", last - step * HOUR // 5) for step in range(100)]
         events += [event(key, "door", last - hours * HOUR) for hours in (5, 6, 9, 10)]
@@ -191,7 +193,8 @@ def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(
     send(site, events + [event(key, "gas", now_us(), value=0.1) for key in keys])
     until(lambda: len(cases(site, "still-")) >= 2, "the cases are open", WITHIN_S)
     assert cases(site, "still-") == [(key, "inactivity", "home_hazard") for key in keys[:2]]
-    assert max(score(site, "home_hazard", key) for key in keys[2:]) < 0.02
+    assert score(site, "home_hazard", "still-offline") < 0.02
+    assert 0.8 < score(site, "home_hazard", "still-out") < 0.95
     wait_scored(site, "home_hazard", "still-offline", "band = 'unknown'")
     for view in ("home_hazard", "fall_risk"):
         site.done("verify-parity", "--view", view)
@@ -199,14 +202,17 @@ def test_stillness_opens_a_case_unless_somebody_went_out_or_the_home_is_offline(
 
 def test_the_detector_does_not_depend_on_the_axes(zoo):
     rng = np.random.default_rng(1)
-    lines = (zoo / "fall_detect_2/golden.csv").read_text("utf-8").splitlines()[1:]
+    lines = (zoo / "fall_detect_4/golden.csv").read_text("utf-8").splitlines()[1:]
     windows = np.float32([row[0].split() for row in csv.reader(lines)]).reshape(len(lines), -1, 3)
-    network = wrist_network.Network((zoo / "fall_detect_2/model.onnx").read_bytes())
+    network = wrist_network.Network((zoo / "fall_detect_4/model.onnx").read_bytes())
     scores = network.scores(windows)
     assert scores.min() < 0.1 and scores.max() > 0.9
     np.testing.assert_allclose(network.scores(windows[..., [1, 2, 0]] * [1, -1, 1]), scores, atol=1e-3)
-    # At other angles the axes saturate differently.
-    np.testing.assert_allclose(network.scores(windows @ np.linalg.qr(rng.normal(size=(3, 3)))[0]), scores, atol=0.2)
+    # At other angles the axes saturate differently, which moves a doubtful score but hides no fall.
+    turn, limit = np.linalg.qr(rng.normal(size=(3, 3)))[0], wrist_network.RANGE_G * wrist_network.GRAVITY
+    assert network.scores(windows @ turn)[scores > 0.9].min() > wrist_network.CONFIRMED
+    unsaturated = windows * limit / np.maximum(np.linalg.norm(windows, axis=2, keepdims=True), limit)
+    np.testing.assert_allclose(network.scores(unsaturated @ turn), network.scores(unsaturated), atol=0.01)
 
 
 @pytest.mark.skipif(not UMAFALL.exists(), reason=f"{UMAFALL} is missing; set HEARTH_DATA")
