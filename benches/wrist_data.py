@@ -18,9 +18,8 @@ DATA = Path(os.environ.get("HEARTH_DATA", "../shared/data"))
 GRAVITY, RATE_HZ = 9.80665, 20
 DAY_STEPS, AFTER_STEPS = 16 * 3600 * RATE_HZ, 32 * RATE_HZ
 ARM = "an arm that keeps moving"
-# The sets of acted falls. SmartFallMM has no licence, and is for tests only.
-LABORATORIES = {"fallalld": "FallAllD", "erciyes": "Erciyes", "smartfallmm": "SmartFallMM", "umafall": "UMAFall"}
-TESTED = ("fallalld", "erciyes", "smartfallmm")
+# The sets of acted falls that have held-out people. SmartFallMM has no licence, and is for tests only.
+LABORATORIES = {"fallalld": "FallAllD", "erciyes": "Erciyes", "smartfallmm": "SmartFallMM"}
 # The first row of a recording, and its samples in m/s2. With a barometer the row has `air`, a reading a second.
 Recording = tuple[dict[str, Any], np.ndarray]
 

@@ -1,6 +1,6 @@
 """Streams real wrists that `fall_detect` has not learnt from through a node, and counts its cases.
 
-usage: wrists.py HEARTH [--check-in fall_detect]   prints tables; `make bench-wrists` runs it
+usage: wrists.py HEARTH   prints tables; `make bench-wrists` runs it
 """
 
 import json
@@ -8,9 +8,14 @@ import os
 import subprocess
 import sys
 import tempfile
+import threading
 import time
+import tomllib
 import urllib.request
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +31,6 @@ from benches.wrist_data import (
     DAY_STEPS,
     LABORATORIES,
     RATE_HZ,
-    TESTED,
     air_pressure,
     held_out_falls,
     held_out_life,
@@ -35,14 +39,34 @@ from benches.wrist_data import (
     with_aftermaths,
 )
 
-THRESHOLD, CURVE = 0.8, (0.5, 0.7, 0.8, 0.9, 0.95)
+ALERT = tomllib.loads(Path("models/zoo/fall_detect_4/manifest.toml").read_text("utf-8"))["alert"]
+ASK, RING = ALERT["ask_score"], ALERT["min_score"]
+CURVE = (0.5, 0.7, 0.85, 0.9, 0.98)
+POLICY = 'version = 9\n[check_in]\nconsent = "presumed"\nwebhook = true\nfall = { resident_s = 50, family_s = 30 }'
 LOSS, LOSS_ROUNDS = 0.05, 4
 SILENCE_S = 15
 AIR, LOSSY = "the same, with air pressure where it was recorded", "the same, with 5 % of the packets lost"
 
 
+@dataclass(frozen=True)
+class Outcome:
+    """By watch: its stored scores in order, and when its first case of a fall opened."""
+
+    scores: dict[str, list[float]]
+    opened: dict[str, float]
+
+    def rises(self, names: Iterable[str], level: float) -> np.ndarray:
+        """Each would be a case, had staff closed the one before."""
+        reached = (np.array([0, *self.scores[it]]) >= level for it in names)
+        return np.array([np.sum(np.diff(it, append=False)) // 2 for it in reached])
+
+    def check(self, level: float) -> None:
+        if list(self.rises(self.scores, level) > 0) != [name in self.opened for name in self.scores]:
+            sys.exit(f"the cases are not those of the stored scores from {level} on")
+
+
 class Site:
-    """Each watch has a home of the same name."""
+    """A watch, its home and its wearer have the same name."""
 
     def __init__(self, http: str, cursor: dbapi.Cursor) -> None:
         self.http, self.cursor, self.marks = http, cursor, 0
@@ -51,10 +75,15 @@ class Site:
         self.cursor.execute(query)
         return list(self.cursor.fetchall())
 
-    def register(self, names: list[str]) -> None:
-        devices = pa.table({"device_id": names, "dwelling_id": names, "kind": ["wear"] * len(names)})
-        self.cursor.adbc_ingest("dwelling", devices.select(["dwelling_id"]), mode="append")
-        self.cursor.adbc_ingest("device", devices, mode="append")
+    def register(self, names: list[str], with_wearers: bool = False) -> None:
+        registers = {"dwelling": {"dwelling_id": names}}
+        devices = {"device_id": names, "dwelling_id": names, "kind": ["wear"] * len(names)}
+        if with_wearers:
+            registers["household"] = {"household_id": names, "dwelling_id": names}
+            registers["resident"] = {"resident_key": names, "household_id": names}
+            devices["wearer_key"] = names
+        for register, columns in (registers | {"device": devices}).items():
+            self.cursor.adbc_ingest(register, pa.table(columns), mode="append")
 
     def send(self, events: list[dict[str, Any]]) -> None:
         for at in range(0, len(events), 200):
@@ -70,7 +99,7 @@ class Site:
         name, deadline = f"mark{self.marks}", time.time() + 240
         self.register([name])
         self.send(packets(name, np.ones((RATE_HZ, 3))))
-        while not self.sql(f"FROM score WHERE entity = '{name}'"):
+        while not self.sql(f"FROM score WHERE model = 'fall_detect' AND entity = '{name}'"):
             if time.time() > deadline:
                 sys.exit("fall_detect does not keep up")
             time.sleep(1)
@@ -80,7 +109,7 @@ class Site:
     ) -> list[str]:
         """A watch also sends the air pressure if its row has one."""
         names, rng = [f"{group}-{at}" for at in range(len(watches))], np.random.default_rng(1)
-        self.register(names)
+        self.register(names, with_wearers=True)
         waiting: list[dict[str, Any]] = []
         for at, (name, samples) in enumerate(zip(names, watches, strict=True)):
             sent = packets(name, samples, packet_s=packet_s)
@@ -100,7 +129,7 @@ class Site:
     def stream_live(self, watches: list[np.ndarray]) -> dict[str, float]:
         """In real time. Gives the time of each watch's impact."""
         named = {f"live-{at}": samples for at, samples in enumerate(watches)}
-        self.register(list(named))
+        self.register(list(named), with_wearers=True)
         start = time.time() + 1
         streams = [packets(name, samples, start) for name, samples in named.items()]
         for second in range(max(map(len, streams))):
@@ -108,82 +137,105 @@ class Site:
             self.send([each[second] for each in streams if second < len(each)])
         return {name: start + impact(samples) / RATE_HZ for name, samples in named.items()}
 
-
-def measure(site: Site) -> None:
-    sets, rows, falls = zip(*((name, *each) for name in TESTED for each in held_out_falls(name)), strict=True)
-    trials = with_aftermaths(list(falls))
-    impacts = site.stream_live(trials[ARM][::4])
-    fallen = {title: site.stream(f"fall{at}", each, 5) for at, (title, each) in enumerate(trials.items())}
-    fallen[AIR] = site.stream("air", trials[ARM], 5, rows=rows)
-    fallen[LOSSY] = site.stream("lossy", trials[ARM] * LOSS_ROUNDS, 1, LOSS)
-    # HEARTH_WATCHES takes so many recordings of each set, evenly spread.
-    most = int(os.environ.get("HEARTH_WATCHES", 1_000))
-    lives = {name: each[:: max(len(each) // most, 1)] for name, each in held_out_life().items()}
-    worn = {name: site.stream(name, [samples for _, samples in each], 10) for name, each in lives.items()}
-    lives["both"], worn["both"] = lives["nurses"] + lives["wisdm"], worn["nurses"] + worn["wisdm"]
-    days = {name: sum(len(samples) for _, samples in each) / DAY_STEPS for name, each in lives.items()}
-    time.sleep(SILENCE_S)
-    site.wait_scored()
-    opened = dict(site.sql("SELECT dwelling_id, epoch(min(raised_ts)) FROM alert WHERE kind = 'fall' GROUP BY 1"))
-    query = "SELECT entity, list(score ORDER BY log_index, seq) FROM score WHERE model = 'fall_detect' GROUP BY 1"
-    scores = dict(site.sql(query))
-
-    def rises(names: Iterable[str], level: float) -> np.ndarray:
-        """Each would be a case, had staff closed the one before."""
-        return np.array([np.sum(np.diff(np.array([0, *scores[it]]) >= level, append=False)) // 2 for it in names])
-
-    if list(rises(scores, THRESHOLD) > 0) != [name in opened for name in scores]:
-        sys.exit("the cases are not those of the stored scores")
-    # Silence stores the threshold itself. In ordinary life that happens only where a recording was cut off.
-    cut_off = {name for name in worn["both"] if abs(scores[name][-1] - THRESHOLD) < 1e-6}
-    for name in cut_off:
-        scores[name].pop()
-    groups = {LABORATORIES[name]: np.array(sets) == name for name in TESTED}
-    found = {title: np.isin(names, list(opened)).reshape(-1, len(falls)) for title, names in fallen.items()}
-    table(
-        ["falls that open a case, by synthetic aftermath", *(f"{name}: {it.sum()}" for name, it in groups.items())],
-        ([title, *(share(each[:, it]) for it in groups.values())] for title, each in found.items()),
-    )
-    delays = [opened[name] - at for name, at in impacts.items() if name in opened]
-    print(
-        f"Of {len(impacts)} falls streamed in real time, {len(delays)} opened a case, {np.median(delays):.1f} s after "
-        f"the highest peak at the median and {max(delays):.1f} s at most.\n"
-    )
-    false = {name: rises(names, THRESHOLD).sum() for name, names in worn.items()}
-    people = {name: len({row["subject"] for row, _ in each}) for name, each in lives.items()}
-    table(
-        ["ordinary life", "people", "hours", "false cases", "a wearer and day", "suspected a wearer and day"],
-        (
-            [it, people[it], round(16 * span), false[it], rate(false[it], span), round(suspected / span)]
-            for it, span in days.items()
-            for suspected in [rises(worn[it], 0.4).sum()]
-        ),
-    )
-    print(f"The ends of the {len(worn['both'])} recordings are silences, and opened {len(cut_off)} more cases.\n")
-    table(
-        ["`alert.min_score`", *(f"{name}, arm moving" for name in groups), "false a wearer and day", *DESK],
-        (
-            [it, *(f"{np.mean(rises(fallen[ARM], it)[group] > 0):.3f}" for group in groups.values()),
-             rate(count, days["both"]), *desk(count / days["both"])]
-            for it in CURVE
-            for count in [rises(worn["both"], it).sum()]
-        ),
-    )
+    def outcome(self) -> Outcome:
+        """Waits until the last silence has counted."""
+        time.sleep(SILENCE_S)
+        self.wait_scored()
+        scores = "SELECT entity, list(score ORDER BY log_index, seq) FROM score WHERE model = 'fall_detect' GROUP BY 1"
+        opened = "SELECT dwelling_id, epoch(min(raised_ts)) FROM alert WHERE kind = 'fall' GROUP BY 1"
+        return Outcome(scores=dict(self.sql(scores)), opened=dict(self.sql(opened)))
 
 
-def main(program: str, *flags: str) -> None:
+class Prompts(BaseHTTPRequestHandler):
+    """Accepts every prompt, and answers none."""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["content-length"]))
+        self.send_response_only(204)
+        self.end_headers()
+
+
+@contextmanager
+def site_of(program: str, can_ask: bool) -> Iterator[Site]:
+    with tempfile.TemporaryDirectory() as name, ThreadingHTTPServer(("127.0.0.1", 0), Prompts) as receiver:
+        folder, key, policy = Path(name, "node"), Path(name, "webhook.key"), Path(name, "policy.toml")
+        key.write_text(os.urandom(16).hex())
+        policy.write_text(POLICY)
+        threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        webhook = ("--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret", str(key))
+        with (
+            node_in(program, folder, webhook if can_ask else ()) as node,
+            dbapi.connect(f"grpc://{node['flight']}", autocommit=True) as connection,
+            connection.cursor() as cursor,
+        ):
+            if can_ask:
+                words = [program, "alert", "linkage", "set", str(policy), "--addr", node["grpc"]]
+                subprocess.run(words, stdout=sys.stderr, check=True)
+            yield Site(node["http"], cursor)
+        receiver.shutdown()
+
+
+def main(program: str) -> None:
     if not (DATA / "life2").is_dir():
         sys.exit(f"{DATA}/life2 is missing; set HEARTH_DATA")
-    with (
-        tempfile.TemporaryDirectory() as folder,
-        node_in(program, Path(folder), ()) as node,
-        dbapi.connect(f"grpc://{node['flight']}", autocommit=True) as connection,
-        connection.cursor() as cursor,
-    ):
-        if flags:
-            words = [program, "cluster", "take-shipped", *flags, "--yes", "--addr", node["grpc"]]
-            subprocess.run(words, stdout=sys.stderr, check=True)
-        measure(Site(node["http"], cursor))
+    sets, rows, falls = zip(*((name, *each) for name in LABORATORIES for each in held_out_falls(name)), strict=True)
+    trials = with_aftermaths(list(falls))
+    # HEARTH_WATCHES takes so many recordings of each set, evenly spread.
+    most = int(os.environ.get("HEARTH_WATCHES", 1_000))
+    life = [it for each in held_out_life().values() for it in each[:: max(len(each) // most, 1)]]
+    with site_of(program, can_ask=True) as site:
+        impacts = site.stream_live(trials[ARM][::4])
+        asked = site.outcome()
+    asked.check(ASK)
+    with site_of(program, can_ask=False) as site:
+        fallen = {title: site.stream(f"fall{at}", each, 5) for at, (title, each) in enumerate(trials.items())}
+        fallen[AIR] = site.stream("air", trials[ARM], 5, rows=rows)
+        fallen[LOSSY] = site.stream("lossy", trials[ARM] * LOSS_ROUNDS, 1, LOSS)
+        worn = site.stream("life", [samples for _, samples in life], 10)
+        outcome = site.outcome()
+        [(others,)] = site.sql("SELECT count(*) FROM alert WHERE kind <> 'fall' AND starts_with(dwelling_id, 'life')")
+    outcome.check(RING)
+    # Silence stores the threshold itself. In ordinary life that happens only where a recording was cut off.
+    cut_off = [name for name in worn if abs(outcome.scores[name][-1] - RING) < 1e-6]
+    for name in cut_off:
+        outcome.scores[name].pop()
+
+    groups = {title: np.array(sets) == name for name, title in LABORATORIES.items()}
+    heads = [f"{name}: {it.sum()}" for name, it in groups.items()]
+    days, keys = sum(len(samples) for _, samples in life) / DAY_STEPS, {ASK: ", `ask_score`", RING: ", `min_score`"}
+
+    def found(title: str, level: float) -> list[np.ndarray]:
+        """By laboratory, [round, fall]."""
+        is_found = outcome.rises(fallen[title], level).reshape(-1, len(falls)) > 0
+        return [is_found[:, it] for it in groups.values()]
+
+    table(
+        ["threshold", *heads, "mean", "false alarms", "a wearer and day", *DESK],
+        (
+            [f"{level}{keys.get(level, '')}", *map(share, shares), f"{np.mean([it.mean() for it in shares]):.3f}",
+             count, rate(count, days), *desk(count / days)]
+            for level in sorted({*CURVE, *keys})
+            for shares, count in [(found(ARM, level), outcome.rises(worn, level).sum())]
+        ),
+    )
+    print(
+        f"The false alarms are from {16 * days:.0f} hours of {len({row['subject'] for row, _ in life})} people, for "
+        f"whom the rules and the other models opened {others} cases. The ends of the {len(worn)} recordings are "
+        f"silences, and opened {len(cut_off)} more.\n"
+    )
+    table(
+        ["falls found at `ask_score` / `min_score`, by synthetic aftermath", *heads],
+        (
+            [title, *(f"{one.mean():.2f} / {other.mean():.2f}" for one, other in pairs)]
+            for title in fallen
+            for pairs in [zip(found(title, ASK), found(title, RING), strict=True)]
+        ),
+    )
+    delays = [asked.opened[name] - at for name, at in impacts.items() if name in asked.opened]
+    print(
+        f"Of {len(impacts)} falls streamed in real time, {len(delays)} began a check-in, {np.median(delays):.0f} s "
+        f"after the highest peak at the median and {max(delays):.0f} s at most."
+    )
 
 
 if __name__ == "__main__":
