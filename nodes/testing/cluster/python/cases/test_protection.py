@@ -3,6 +3,7 @@
 import json
 import os
 import pty
+import shutil
 import socket
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -197,9 +198,11 @@ def test_a_safety_model_is_not_stopped_in_silence(site, api, zoo):
     _, headers = api.http(unload, {}, {"hearth-accept-uncovered": "true"}, model="fall_detect")
     assert "fall: no model" in headers["hearth-warning"] and warned_of(site) == {"fall"}
     api("Models/Change", name="fall_detect", action="revive")
-    site.done("model", "push", zoo / "fall_detect_3", login=site.person("author", "data_scientist"))
-    site.done("model", "approve", "fall_detect", 3)
-    site.done("model", "activate", "fall_detect", 3, "--force", "--reason", "to roll back from")
+    manifest = shutil.copytree(zoo / "fall_detect_4", site.folder / "fall_detect_5") / "manifest.toml"
+    manifest.write_text(manifest.read_text("utf-8").replace('version = "4"', 'version = "5"'), "utf-8")
+    site.done("model", "push", manifest.parent, login=site.person("author", "data_scientist"))
+    site.done("model", "approve", "fall_detect", 5)
+    site.done("model", "activate", "fall_detect", 5, "--force", "--reason", "to roll back from")
     assert not api("Models/Change", name="fall_detect", action="rollback").uncovered, "the other one alerts too"
 
 

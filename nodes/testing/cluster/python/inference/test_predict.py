@@ -152,12 +152,14 @@ def test_a_large_parquet_file_keeps_its_order_and_types(secure, tmp_path):
         assert scored["score"].to_pylist() == approx([at % 40 * 0.02 for at in range(len(given))])
 
 
-@pytest.mark.parametrize("model", ["fall_detect", "satisfaction"])
-def test_sequences_and_texts_in_a_file_get_their_golden_scores(secure, zoo, model, tmp_path):
-    secure.done("model", "push", zoo / model, login=secure.sam)
-    secure.done("model", "approve", model, 1)
+@pytest.mark.parametrize(
+    ("model", "version", "folder"), [("fall_detect", 4, "fall_detect_4"), ("satisfaction", 1, "satisfaction")]
+)
+def test_sequences_and_texts_in_a_file_get_their_golden_scores(secure, zoo, model, version, folder, tmp_path):
+    secure.done("model", "push", zoo / folder, login=secure.sam)
+    secure.done("model", "approve", model, version)
     out = tmp_path / "out.parquet"
-    secure.done("score", f"{model}@1", "--file", zoo / model / "golden.csv", "--out", out, login=secure.sam)
+    secure.done("score", f"{model}@{version}", "--file", zoo / folder / "golden.csv", "--out", out, login=secure.sam)
     scored = parquet.read_table(out).to_pydict()
     assert scored["score_1"] == approx([float(it) for it in scored["score"]], abs=1e-4)
 

@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import time
+import tomllib
 
 import numpy as np
 import pytest
@@ -22,15 +23,15 @@ IMPACT = 240
 @pytest.fixture(scope="module")
 def site(tmp_path_factory, zoo):
     with secure_cluster(tmp_path_factory.mktemp("falls"), nodes=3, flags=("--bare",)) as site:
-        site.done("model", "push", zoo / "fall_detect_2", login=site.person("sam", "data_scientist"))
+        site.done("model", "push", zoo / "fall_detect_4", login=site.person("sam", "data_scientist"))
         for step in ("approve", "activate"):
-            site.done("model", step, "fall_detect", 2)
+            site.done("model", step, "fall_detect", 4)
         yield site
 
 
 @pytest.fixture(scope="module")
 def fall(zoo):
-    rows = csv.DictReader((zoo / "fall_detect_2/golden.csv").read_text("utf-8").splitlines())
+    rows = csv.DictReader((zoo / "fall_detect_4/golden.csv").read_text("utf-8").splitlines())
     return np.float64(max(rows, key=lambda row: float(row["score"]))["wrist"].split()).reshape(-1, 3)
 
 
@@ -68,14 +69,16 @@ def replayed(events):
 
 def test_a_backtest_finds_a_fall_in_the_kept_samples(tmp_path, zoo, fall):
     with secure_cluster(tmp_path, flags=("--bare",)) as site:
-        site.done("model", "push", zoo / "fall_detect_2")
-        assert "none are kept" in site.run("model", "backtest", "fall_detect", 2).stderr
+        site.done("model", "push", zoo / "fall_detect_4")
+        assert "none are kept" in site.run("model", "backtest", "fall_detect", 4).stderr
         start, cut_off = now_us() - 600 * SECOND, fall[: IMPACT + 20]
         watches = {"falls": packets(fall, start), "silent": packets(cut_off, start),
                    "cancels": [*packets(cut_off, start), cancel(start + 15 * SECOND)]}
+        # The period begins once both the samples and the events that the view reads are recorded.
+        watches["falls"].append(event("", "pressure", start - 60 * SECOND, value=101_300, unit="Pa"))
         register(site, watches)
         send(site, watches)
-        result = json.loads(site.done("model", "backtest", "fall_detect", 2, "--format", "json"))
+        result = json.loads(site.done("model", "backtest", "fall_detect", 4, "--format", "json"))
         assert [it["cases"] for it in result["thresholds"] if it["alert"]] == [2]
         assert any("too short: samples" in note for note in result["notes"]) and not cases(site)
 
@@ -118,10 +121,23 @@ def test_a_wrong_clock_may_be_corrected_and_a_cancel_may_have_the_right_one(site
     assert "c-cancels" not in cases(site)
 
 
+def test_a_fall_below_min_score_opens_no_case_where_nobody_can_be_asked(site, zoo, fall):
+    alert = tomllib.loads((zoo / "fall_detect_4/manifest.toml").read_text("utf-8"))["alert"]
+    rows = csv.DictReader((zoo / "fall_detect_4/golden.csv").read_text("utf-8").splitlines())
+    row = next(it for it in rows if alert["ask_score"] < float(it["score"]) < alert["min_score"])
+    doubtful, start = np.float64(row["wrist"].split()).reshape(-1, 3), now_us() - 40 * SECOND
+    watches = {"d-doubtful": packets(doubtful, start), "d-sure": packets(fall, start)}
+    register(site, watches)
+    send(site, watches)
+    until(lambda: site.sql("FROM score WHERE entity = 'd-doubtful' AND band = 'high'"), "the fall is a score", 30)
+    until(lambda: "d-sure" in cases(site), "the sure fall is a case", 30)
+    assert "d-doubtful" not in cases(site)
+
+
 @pytest.mark.parametrize(("peak", "status", "cause"), [("156", 3, "would skip golden row"), ("1.6", 0, "gravity")])
 def test_a_mistyped_trigger_is_noticed(site, zoo, tmp_path, peak, status, cause):
-    manifest = shutil.copytree(zoo / "fall_detect_2", tmp_path / "package") / "manifest.toml"
-    text = manifest.read_text("utf-8").replace('version = "2"', f'version = "{peak}"')
+    manifest = shutil.copytree(zoo / "fall_detect_4", tmp_path / "package") / "manifest.toml"
+    text = manifest.read_text("utf-8").replace('version = "4"', f'version = "{peak}"')
     manifest.write_text(text.replace("min_peak = 15.6", f"min_peak = {peak}"), "utf-8")
     pushed = site.run("model", "push", manifest.parent)
     assert pushed.returncode == status and cause in pushed.stderr, pushed
