@@ -10,6 +10,8 @@ const DEFINITIONS: &[&str] = &[
     include_str!("../catalogue/living-environment.toml"),
     include_str!("../catalogue/alert-response.toml"),
     include_str!("../catalogue/alert-sla.toml"),
+    include_str!("../catalogue/false-cases.toml"),
+    include_str!("../catalogue/case-thresholds.toml"),
     include_str!("../catalogue/service-gap.toml"),
     include_str!("../catalogue/events-daily.toml"),
     include_str!("../catalogue/fall-risk.toml"),

@@ -39,6 +39,7 @@ const SHARED: &[(&str, &str)] = &[
     ("{owed}", include_str!("../catalogue/shared/owed.sql")),
     ("{able}", include_str!("../catalogue/shared/able.sql")),
     ("{hazard}", include_str!("../catalogue/shared/hazard.sql")),
+    ("{raised}", include_str!("../catalogue/shared/raised.sql")),
     ("{policy_names}", include_str!("../catalogue/shared/policy_names.sql")),
     ("{fall_band}", include_str!("../catalogue/shared/fall_band.sql")),
     ("{fall_score}", include_str!("../catalogue/shared/fall_score.sql")),
@@ -194,7 +195,7 @@ impl Definition {
             }
             None => None,
         };
-        let sha256 = hexadecimal(&digest.finalize());
+        let sha256 = schema::hex::encode(&digest.finalize());
         Ok(Report {
             id: self.id,
             title: self.title,
@@ -289,13 +290,6 @@ fn with_shared(mut sql: String, digest: &mut Sha256) -> String {
         }
     }
     sql
-}
-
-pub(crate) fn hexadecimal(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }
 
 fn check_facts(definition: &Definition) -> Result<(), String> {

@@ -178,3 +178,44 @@ pub(super) fn linkage(district: &District, asked: &Asked) -> Found {
     };
     Found { rows: groups.into_iter().map(row).collect(), facts: facts(&cases) }
 }
+
+/// The cases that say something of a detector. This district has no check-ins and no scores:
+/// test_console_false_cases.py has.
+fn detected<'a>(district: &'a District, asked: &Asked) -> Vec<&'a Row> {
+    let all = cases(district, asked).into_iter().map(|(alert, _)| alert);
+    all.filter(|it| text(it, "kind") != Some("device_offline"))
+        .filter(|it| text(it, "closed_as") != Some("test"))
+        .collect()
+}
+
+pub(super) fn false_cases(district: &District, asked: &Asked) -> Found {
+    let first_us = district.rows("alert").iter().map(raised).min().unwrap();
+    let first_day = (first_us + LOCAL_US).div_euclid(DAY_US).max(i64::from(asked.day("since")));
+    let days = i64::from(asked.day("until")) - first_day + 1;
+    let alerts = detected(district, asked);
+    let mut groups: BTreeMap<(&str, &str), Vec<Option<&str>>> = BTreeMap::new();
+    for alert in &alerts {
+        let group = (text(alert, "kind").unwrap(), text(alert, "model").unwrap_or("rules"));
+        groups.entry(group).or_default().push(text(alert, "closed_as"));
+    }
+    let a_day = |cases: usize| Value::Real(cases as f64 / days as f64);
+    let mut rows = Vec::new();
+    for ((kind, model), endings) in groups {
+        let [wrong, real, open] = [Some("false_alarm"), Some("handled"), None]
+            .map(|ending| endings.iter().filter(|it| **it == ending).count());
+        let mut row = vec![of(Some(kind)), of(Some(model)), of(Some(""))];
+        row.extend([endings.len(), wrong, real, open].map(count));
+        row.extend([share(wrong, wrong + real), count(0), count(0)]);
+        row.extend([endings.len(), wrong, 0].map(a_day));
+        rows.push(row);
+    }
+    let newest = alerts.iter().map(|alert| raised(alert)).max();
+    Found { rows, facts: vec![Value::Int(days), newest.map_or(Value::Null, Value::Time)] }
+}
+
+pub(super) fn thresholds(district: &District, asked: &Asked) -> Found {
+    let mut alerts = detected(district, asked);
+    alerts.retain(|it| text(it, "model") == Some("fall_risk") && text(it, "closed_as").is_some());
+    let facts = vec![count(alerts.len()), count(alerts.len()), Value::Bool(!alerts.is_empty())];
+    Found { rows: Vec::new(), facts }
+}

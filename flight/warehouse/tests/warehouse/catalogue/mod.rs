@@ -103,6 +103,12 @@ const CHECKS: &[(&str, Check, &[Asking])] = &[
         &[&[("region", "330106001001")], &[("since", "2026-02-28"), ("until", "2026-02-28")]],
     ),
     (
+        "false-cases",
+        about_alerts::false_cases,
+        &[&[("region", "330106001001")], &[("since", "2020-01-01"), ("until", "2026-02-28")]],
+    ),
+    ("case-thresholds", about_alerts::thresholds, &[&[("region", "330106002")]]),
+    (
         "service-gap",
         about_people::services,
         &[&[("per_alone", "0")], &[("region", "330106002"), ("as_of", "2026-02-28")]],
@@ -286,6 +292,8 @@ checked! {
     a_building_has_the_hazards_of_its_homes "living-environment",
     overdue_is_what_is_overdue "alert-response",
     a_community_has_its_own_linkage_times "alert-sla",
+    false_cases_are_counted_without_upkeep_and_tests "false-cases",
+    a_case_without_a_score_is_at_no_threshold "case-thresholds",
     services_are_held_against_what_is_due_to_the_same_people "service-gap",
     events_are_counted_by_local_days "events-daily",
     who_has_no_score_is_counted_too "fall-risk",
