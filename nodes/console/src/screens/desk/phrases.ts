@@ -72,14 +72,17 @@ export const OUTCOMES = {
   duplicate: t("重复", "Duplicate"),
 };
 
-const CHECK_IN_ENDS = { well: t("答复平安", "Is well"), moved: t("恢复活动", "Somebody moved") };
-export const outcomeLabel = labels({ ...OUTCOMES, ...CHECK_IN_ENDS });
+const CHECK_IN_ENDS = {
+  well: t("答复平安", "Is well"),
+  moved: t("恢复活动", "Somebody moved"),
+  unreachable: t("无法询问", "Nobody could be asked"),
+};
+export const outcomeLabel = labels({ ...OUTCOMES, ...CHECK_IN_ENDS, withdrawn: t("已撤回", "Withdrawn") });
 
 export const checkInLabel = labels({
   ...CHECK_IN_ENDS,
   help: t("需要帮助", "Needs help"),
   unanswered: t("无人应答", "Nobody answered"),
-  unreachable: t("无法询问", "Nobody could be asked"),
   overtaken: t("提前转人工", "Staff or another alarm came first"),
 });
 
@@ -160,6 +163,15 @@ const REASONS: Phrases = [
     (_, from, to, span, h, min) =>
       `${from ? `${from}至${to}时平常最长静止` : "平常两次开门最长间隔"}${span === "not known" ? "未知" : `${h}小时${min}分`}`,
   ],
+  [
+    /the front door was used at \S+ \((\S+) local time\); in (\d+) min nobody was seen indoors/g,
+    (_, local, min) => `当地时间${local}开过入户门，此后${min}分钟室内无人活动`,
+  ],
+  [
+    /the front door was used (\d+) times in an hour; (\d+) are usual at night/g,
+    (_, uses, usual) => `一小时内开入户门${uses}次，平常夜间为${usual}次`,
+  ],
+  [/event (\S+) of (\S+) came late: somebody was in/g, (_, id, at) => `${at}的事件${id}迟到，当时有人在家`],
   [/the last was the door, so that somebody may be out/g, () => "最后是开门，可能外出"],
   [/breath was seen until (\S+)/g, (_, at) => `${at}前仍有呼吸`],
   [/the battery of (\S+) is at (\d+) %/g, (_, device, percent) => `${device}电量${percent}%`],

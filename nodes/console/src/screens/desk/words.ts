@@ -12,8 +12,11 @@ export const KINDS = {
   heart_low: t("心率过低", "Heart too slow"), heart_high: t("心率过高", "Heart too fast"),
   inactivity: t("长时间无活动", "Nobody moves"), door_not_opened: t("长时间未开门", "Door not opened"),
   out_of_bed: t("离床未归", "Not back in bed"), long_out_of_bed: t("夜间离床过久", "Long out of bed"),
+  gone_at_night: t("夜间外出未归", "Out at night and not back"), wandering: t("夜间徘徊", "Wandering at night"),
   water_leak: t("漏水", "Water leak"), tamper: t("设备被拆", "Device tampered with"),
   device_offline: t("设备离线", "Device offline"), device_fault: t("设备故障", "Device fault"),
+  flapping: t("传感器反复跳变", "A sensor keeps changing"),
+  flapping: t("传感器反复跳变", "A sensor keeps changing"),
   battery_low: t("电量低", "Battery low"), battery_critical: t("电量将尽", "Battery nearly empty"),
   end_of_life: t("到期更换", "End of life"), outage: t("停电断网", "Outage"), drill: t("演练", "Drill"),
 };

@@ -7,7 +7,7 @@ import { Empty, Facts, Panel, Tag } from "../../ui/layout";
 import { Table } from "../../ui/Table";
 import { Markdown } from "./Markdown";
 import { chineseCard } from "./shippedCards";
-import { featureLabel, type Version } from "./versions";
+import { featureLabel, thresholdsText, type Version } from "./versions";
 import { entityLabel } from "./words";
 
 const outcomeLabel = labels({
@@ -54,6 +54,7 @@ export function Card({ of }: { of: Version }): ReactNode {
           <Facts
             facts={[
               [t("评分对象", "Scores"), entityLabel(of.entity)],
+              thresholdsText(of) !== "" && [t("阈值", "Thresholds"), thresholdsText(of)],
               [t("格式", "Format"), of.format],
               [t("提交时间", "Pushed"), dateTime(of.registered_us)],
               [t("模型包指纹", "Package SHA-256"), <code title={hash}>{hash.slice(0, 12)}</code>],

@@ -9,6 +9,7 @@ import { dateTime } from "../../ui/format";
 import { Empty, Page, Panel, Tabs, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
+import { FalseCasesLink } from "../reports/FalseCasesLink";
 import { Backtest } from "./Backtest";
 import { Card } from "./Card";
 import { Comparison } from "./Comparison";
@@ -16,7 +17,7 @@ import { LiveScores } from "./LiveScores";
 import { Monitoring, seesMonitoring } from "./Monitoring";
 import { Outcomes } from "./Outcomes";
 import { ModelSteps, VersionSteps } from "./Steps";
-import { activeOf, newestFirst, pathOf, REFRESH_MS, StateTag, type Version } from "./versions";
+import { activeOf, newestFirst, pathOf, REFRESH_MS, StateTag, thresholdsText, type Version } from "./versions";
 import { actionLabel, modelLabel, stateLabel } from "./words";
 
 /** The stream names people and homes, except to a model officer. The class is known only of an account with one purpose. */
@@ -129,6 +130,7 @@ export function Model({ name, version, part = "" }: { name: string; version?: st
       <Link to="/models" className="btn btn-link">
         {t("全部模型", "All models")}
       </Link>
+      {query.data?.models.some(thresholdsText) && <FalseCasesLink />}
       {can("serve_models") && query.data && <ModelSteps versions={query.data.models} />}
     </>
   );

@@ -38,3 +38,16 @@ export function featureLabel(of: Version, feature: string): string {
   const titles = language === "zh" ? of.feature_titles_zh : of.feature_titles;
   return labels(titles)(feature);
 }
+
+/** A number of the manifest's `[alert]`, as a table, inline or with dotted keys. */
+function alertNumber(manifest: string, key: string): string | undefined {
+  const before = String.raw`(?:^\[alert\](?:(?!^\[)[^])*?^\s*|^alert\s*=\s*\{.*?\b|^alert\.)`;
+  return new RegExp(String.raw`${before}${key}\s*=\s*([-+.\de]+)`, "m").exec(manifest)?.[1];
+}
+
+/** The scores at which a version asks and rings. Empty if it opens no cases. */
+export function thresholdsText({ manifest_text }: Version): string {
+  const [ask, ring] = ["ask_score", "min_score"].map((key) => alertNumber(manifest_text, key));
+  if (!ring) return "";
+  return ask ? t(`${ask} 起询问本人，${ring} 起报警`, `asks from ${ask}, rings from ${ring}`) : t(`${ring} 起报警`, `rings from ${ring}`);
+}

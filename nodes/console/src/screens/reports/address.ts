@@ -29,5 +29,7 @@ export function withRegion(parameters: Values): Values {
   return hasSeveralRegions() && !parameters.region ? { ...parameters, region: ownRegions()[0] ?? "" } : parameters;
 }
 
+export const FALSE_CASES = "/reports/tools/false-cases";
+
 /** The site plan that was open last, to which its tab leads back. */
 export const lastSitePlan = new Store("/reports/tools/sites");

@@ -5,8 +5,10 @@ import "./reports.css";
 import type { ReactNode } from "react";
 import { Redirect, Route, Switch } from "wouter";
 import { session } from "../../api/session";
+import { FALSE_CASES } from "./address";
 import { Catalogue } from "./Catalogue";
 import { Explore } from "./Explore";
+import { FalseCases } from "./FalseCases";
 import { Pages } from "./Pages";
 import { Report } from "./Report";
 import { Schedules } from "./Schedules";
@@ -18,6 +20,7 @@ export default function Reports(): ReactNode {
     <Switch>
       <Route path="/reports" component={Catalogue} />
       <Route path="/reports/tools/chart" component={Explore} />
+      <Route path={FALSE_CASES} component={FalseCases} />
       <Route path="/reports/tools/sites" component={Sites} />
       {session.me.free_sql && <Route path="/reports/tools/sql" component={SqlEditor} />}
       {!session.isExhibition && <Route path="/reports/my/pages" component={Pages} />}

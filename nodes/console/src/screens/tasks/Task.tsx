@@ -31,6 +31,12 @@ interface Of {
 
 const step = ({ task_id }: Api["Task"], name: string, note = "") => rpc("Tasks/Step", { task_id, step: name, note, actor: actor() });
 
+/** A model's task counts days or services. A home's counts what its sensors have found. */
+function signsTitle({ org_id, model }: Api["Task"]): string {
+  if (org_id) return t("可能不满意的服务", "Services that disappointed");
+  return model ? t("有迹象的天数", "Days with signs") : t("发现次数", "Times found");
+}
+
 function Why({ task }: Of): ReactNode {
   const { person, service, signs } = task;
   const [quote, reasons] = [task.note || service?.comment, reasonsOf(task)];
@@ -55,7 +61,7 @@ function Why({ task }: Of): ReactNode {
           [t("承办", "Owner"), staffName(task.assignee) || ownerLabel(task.role)],
           task.opened_by !== "" && [t("提出", "Asked by"), joined(staffName(task.opened_by), date(task.opened_us))],
           task.score !== undefined && [modelLabel(task.model), joined(bandLabel(task.band), number(task.score))],
-          signs > 0 && [task.org_id ? t("可能不满意的服务", "Services that disappointed") : t("有迹象的天数", "Days with signs"), signs],
+          signs > 0 && [signsTitle(task), signs],
           task.org_id !== "" && [t("机构", "Organisation"), <Link to={organisationPath(task.org_id)}>{inLanguage(task.organisation)}</Link>],
           service !== undefined && [t("服务时间", "Time of the service"), dateTime(service.at_us)],
           task.entity_kind === "device" && [t("设备", "Device"), <Link to={devicePath(task.entity)}>{task.entity}</Link>],

@@ -10,7 +10,7 @@ from http.server import ThreadingHTTPServer
 
 import pytest
 from api_client import EAST, WEST, Api, load_district
-from browser import TELEPHONE, raise_alarms, rpc
+from browser import DESK, TELEPHONE, raise_alarms, rpc
 from launcher import until
 from notice_receivers import Receiver
 from secure_cluster import secure_cluster, token_of
@@ -270,14 +270,66 @@ def test_deadlines_and_a_roster_decide_who_is_notified(bureau, browser, receiver
     receiver.status = 200
 
 
+def test_night_rules_quiet_hours_and_the_task_of_minor_signs_are_edited_and_nothing_else_changes(browser, tmp_path):
+    def save(*changes):
+        browser.see(*changes)
+        browser.click("保存并生效")
+        browser.gone(changes[0])
+
+    with secure_cluster(tmp_path, flags=("--bare",)) as site:
+        def in_force(call, field):
+            return json.loads(rpc(site, call)[field])
+
+        rules = in_force("Rules/Get", "text")
+        browser.resize(DESK)
+        browser.sign_in(site, "duty", "duty_manager", at="/admin/rules")
+        browser.click("30 分钟后询问，2 小时后报警")
+        browser.fill("多久后报警", "3")
+        browser.fill("一小时内开门次数", "5")
+        browser.fill("修改说明", "放宽")
+        browser.script("document.querySelector('[data-open=true]').scrollIntoView()")
+        browser.check("admin-rules-night")
+        save("2 小时 → 3 小时", "一小时内开门次数：4 → 5")
+        rules["outings"][0]["ring_s"], rules["wandering"]["count"] = 10_800, 5
+        assert in_force("Rules/Get", "text") == rules | {"version": 2}
+
+        browser.reload()
+        browser.click("夜间外出未归")
+        for label in ("多久后报警", "平时夜间外出的几倍"):
+            browser.fill(label, "")
+        browser.click("发现夜间徘徊")
+        browser.fill("修改说明", "不再询问")
+        save("3 小时 → （无）")
+        del rules["outings"][0]["ring_s"], rules["outings"][0]["habit_times"], rules["wandering"]
+        assert in_force("Rules/Get", "text") == rules | {"version": 3}
+
+        linkage = in_force("Alerts/GetLinkage", "json")
+        browser.go("/admin/deadlines")
+        browser.click("免打扰时段")
+        browser.check("admin-check-in")
+        save("22:00 / 07:00")
+        linkage["check_in"]["stillness"]["quiet"] = ["22:00", "07:00"]
+        assert in_force("Alerts/GetLinkage", "json") == linkage | {"version": 1}
+
+        tasks = in_force("Tasks/GetRules", "json")
+        browser.click("任务规则")
+        browser.click("居家情况查看")
+        browser.fill("办结后几天内不再生成", "7")
+        browser.click("更多设置")
+        browser.see("传感器发现不紧急的情况")
+        browser.check("admin-task-rules-signs")
+        save("14 → 7")
+        next(it for it in tasks["rules"] if it["kind"] == "home_signs")["rest_days"] = 7
+        assert in_force("Tasks/GetRules", "json") == tasks | {"version": tasks["version"] + 1}
+        browser.driver.get("about:blank")
+
+
 def test_a_rule_is_tried_changed_and_taken_back_without_losing_other_changes(bureau, browser):
     def in_force():
         return json.loads(rpc(bureau, "Rules/Get")["text"])
 
-    first = in_force() | {
-        "version": 2,
-        "outings": [{"alert": "own_kind", "away_s": 1801, "when": "night", "severity": "major", "level": 1}],
-    }
+    first = in_force() | {"version": 2}
+    first["outings"].append({"alert": "own_kind", "away_s": 1801, "when": "night", "severity": "major", "level": 1})
     rpc(bureau, "Rules/Push", {"text": json.dumps(first), "note": "from a file"})
     raise_alarms(bureau, "gas", "d01", value=12)
     bureau.wait_recorded()

@@ -88,3 +88,10 @@ def test_an_hour_of_a_couples_life_opens_no_case_and_her_fall_rings_with_her_nam
         browser.resize(TELEPHONE)
         browser.check("night-shift-telephone")
         browser.driver.get("about:blank")
+
+        # The score of her watch is found again, so the case counts at the model's thresholds.
+        for step in ({"action": "ack"}, {"action": "feedback", "outcome": "settled_by_telephone", "note": "up again"},
+                     {"action": "close"}):
+            rpc(site, "Alerts/Act", {"alert_id": case["alert_id"], **step})
+        first, *_ = site.sql("SELECT model, real_cases, real_lost FROM planning.case_thresholds()")
+        assert first == {"model": "fall_detect", "real_cases": 1, "real_lost": 0}

@@ -15,6 +15,7 @@ from launcher import until
 from notice_receivers import TOKEN, Providers
 from scipy.stats import binomtest
 from secure_cluster import secure_cluster
+from small_models import event
 
 FRAIL = [f"r{at:02}" for at in range(4, 20)]
 PHONE = "19900000123"
@@ -343,3 +344,23 @@ def test_a_site_changes_which_band_creates_which_task(api, browser):
     browser.click("Put into force")
     assert task_about(api, "r03", "fall_prevention").role == task_about(api, "r19", "fall_prevention").role
     assert tasks(api, role="duty_officer")
+
+
+def test_a_weak_battery_and_a_flapping_sensor_are_one_task_and_no_case(api, browser):
+    api.load(device=[{"device_id": name, "dwelling_id": "w18", "kind": kind}
+                     for name, kind in (("hall", "motion"), ("fridge", "contact"))])
+    flapping = [event("fridge", "contact", at % 2, 40 - at) for at in range(40)]
+    api("Events/Append", events=[event("hall", "battery", 15), *flapping])
+    until(lambda: [it.signs for it in tasks(api, kind="home_signs")] == [2], "one task has both signs", 60)
+    assert not [it for it in api("Alerts/List").alerts if it.dwelling_id == "w18"]
+    browser.resize(DESK)
+    browser.sign_in(api.secure, "west", f"caseworker@{WEST}", language="en", at="/tasks/open")
+    browser.see("Look in on a home", "battery low (hall)")
+    browser.check("tasks-signs-list")
+    browser.sign_in(api.secure, "west", at="/tasks")
+    browser.click("居家情况查看")
+    browser.see("电量低", "传感器反复跳变", "发现次数")
+    browser.check("tasks-signs")
+    browser.click("未发现问题")
+    browser.click("办结任务")
+    until(lambda: not tasks(api, kind="home_signs"), "it is closed", 30)

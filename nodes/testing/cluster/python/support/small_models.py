@@ -64,3 +64,10 @@ def send(secure, events):
     lines = "".join(f"{json.dumps(it)}\n" for it in events)
     status, answer = secure.get("/v1/events", token_of(secure.owner), lines.encode())
     assert status == 200 and json.loads(answer)["accepted"] == len(events), answer
+
+
+def stillness_model(parent, name):
+    """Scores a home with a hundredth of its last humidity. It asks about stillness from 0.3, and rings from 0.8."""
+    view = view_text(name, "dwelling", "humidity: kind = 'humidity', aggregate = 'last', window = '1h', default = 0")
+    return package(parent, view, [0.01], more="""scoring = { min_interval_s = 0, min_change = 0.001 }
+alert = { ask_score = 0.3, min_score = 0.8, kind = 'inactivity', severity = 'major' }""")

@@ -71,7 +71,18 @@ function policySpec(bands: Options, alertKinds: Options): Spec & { type: "list" 
   };
 }
 
-const waitsSpec = (label: string, help: string, blank: JsonObject): Spec => ({
+const QUIET: Spec = {
+  type: "tuple",
+  label: t("免打扰时段", "Quiet hours"),
+  help: t(
+    "其间不询问无活动：只需询问的推迟到时段结束，达到报警阈值的直接报警。夜间外出和徘徊照常询问。",
+    "Nobody is asked about stillness then: a prompt waits for their end, and what must ring rings at once. Outings and wandering are still asked about.",
+  ),
+  parts: [timeOfDay(t("开始", "From")), timeOfDay(t("结束", "Until"))],
+  blank: ["22:00", "07:00"],
+};
+
+const waitsSpec = (label: string, help: string, blank: JsonObject, more: Record<string, Spec> = {}): Spec => ({
   type: "group",
   label,
   help,
@@ -79,20 +90,29 @@ const waitsSpec = (label: string, help: string, blank: JsonObject): Spec => ({
   fields: {
     resident_s: { type: "seconds", label: t("等待本人答复", "Wait for the resident") },
     family_s: { type: "seconds", label: t("等待家属答复", "Wait for the family") },
-    ...("quiet" in blank && {
-      quiet: { type: "tuple", label: t("免打扰时段（直接报警）", "Quiet hours, in which it rings at once"), parts: [timeOfDay(t("开始", "From")), timeOfDay(t("结束", "Until"))] },
-    }),
+    ...more,
   },
 });
+
+const FALL_WAITS = { resident_s: 50, family_s: 30 };
+const STILLNESS_WAITS = { resident_s: 900, family_s: 840 };
 
 const CHECK_IN: Spec = {
   type: "group",
   label: t("报警前先做平安确认", "Check in before a case rings"),
-  help: t("先问本人，再问家属，无答复才报警。需要电话、设备消息或链接渠道。", "The resident is asked, then the family. It needs a channel for calls, devices or links."),
-  blank: { consent: "recorded", webhook: false },
+  help: t(
+    "先问本人，再问家属，无答复才报警。需要电话、设备消息或链接渠道。无法询问的人，只在达到较高的报警阈值时才报警。",
+    "The resident is asked, then the family. It needs a channel for calls, devices or links. For whoever cannot be asked, only the higher threshold rings.",
+  ),
+  blank: { fall: FALL_WAITS, stillness: STILLNESS_WAITS, consent: "recorded", webhook: false },
   fields: {
-    fall: waitsSpec(t("模型发现的跌倒", "A model's fall"), t("合计最多 90 秒。", "Up to 90 seconds in all."), { resident_s: 50, family_s: 30 }),
-    stillness: waitsSpec(t("长时间无活动", "Stillness"), t("合计最多 30 分钟。", "Up to 30 minutes in all."), { resident_s: 900, family_s: 840, quiet: ["22:00", "07:00"] }),
+    fall: waitsSpec(t("模型发现的跌倒", "A model's fall"), t("合计最多 90 秒。", "Up to 90 seconds in all."), FALL_WAITS),
+    stillness: waitsSpec(
+      t("长时间无活动、夜间外出和徘徊", "Stillness, outings and wandering"),
+      t("合计最多 30 分钟。", "Up to 30 minutes in all."),
+      STILLNESS_WAITS,
+      { quiet: QUIET },
+    ),
     consent: {
       type: "choice",
       label: t("询问谁", "Who is asked"),

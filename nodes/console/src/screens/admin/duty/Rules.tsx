@@ -14,6 +14,7 @@ import { Dialog, Empty, Panel, Tag } from "../../../ui/layout";
 import { Loaded } from "../../../ui/Loaded";
 import { Table } from "../../../ui/Table";
 import { kindLabel } from "../../desk/words";
+import { FalseCasesLink } from "../../reports/FalseCasesLink";
 import { changes, type JsonObject, type Spec } from "../editor/spec";
 import { Changes, useEdit, Versioned, type Edit } from "../editor/Versioned";
 import { ruleSpec } from "./ruleSpec";
@@ -124,6 +125,7 @@ function RulesForm({ set, kinds }: { set: Api["RuleSet"]; kinds: Api["EventKind"
           >
             {t("用最近 24 小时的数据试算", "Try on the last 24 hours")}
           </ActionButton>
+          <FalseCasesLink />
         </div>
         <Field name="note" label={t("修改说明", "Why it changes")} required maxLength={500} />
       </Versioned>

@@ -20,6 +20,7 @@ const FINDINGS = {
   back_from_hospital: t("出院回家", "Back from hospital"),
   problem_confirmed: t("任务核查属实", "A task found the problem real"),
   visit_due: t("探访到期", "A routine visit is due"),
+  minor_sign: t("传感器发现不紧急的情况", "Sensors found something that is not urgent"),
 };
 
 const condition = (label: string): Spec => ({ type: "number", label, isOptional: true, isRare: true });

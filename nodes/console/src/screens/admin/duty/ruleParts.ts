@@ -41,10 +41,8 @@ export const GRADE: Fields = {
   severity: { type: "choice", label: t("严重程度", "Severity"), options: SEVERITIES },
   level: { type: "choice", label: t("立即通知", "Notified at once"), options: LEVELS },
 };
-export const RAISES: Fields = {
-  alert: { type: "choice", label: t("预警类型", "Kind of case"), options: ALERT_KINDS, isOpen: true },
-  ...GRADE,
-};
+export const alert: Spec = { type: "choice", label: t("预警类型", "Kind of case"), options: ALERT_KINDS, isOpen: true };
+export const RAISES: Fields = { alert, ...GRADE };
 export const NEW_CASE = { alert: "", severity: "major", level: 1 };
 export const when = { type: "choice", label: t("适用时间", "When"), options: WHEN } satisfies Spec;
 export const threshold = number(t("阈值", "Threshold"));

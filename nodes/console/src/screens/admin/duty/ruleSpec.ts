@@ -14,6 +14,7 @@ import {
   type Spec,
 } from "../editor/spec";
 import {
+  alert,
   below,
   family,
   flag,
@@ -159,10 +160,41 @@ export function ruleSpec(units: Map<string, string>, deviceKinds: Options): Spec
   const outings = family(
     t("外出未归", "Outings"),
     t("添加外出规则", "Add an outing rule"),
-    (rule) => raising(rule, `${optionLabel(WHEN, rule.when)} ${span(rule.away_s)}`),
+    (rule) => {
+      const [away, ring] = [span(rule.away_s), span(rule.ring_s)];
+      const times = rule.ring_s ? t(`${away}后询问，${ring}后报警`, `asks after ${away}, rings after ${ring}`) : away;
+      return raising(rule, `${optionLabel(WHEN, rule.when)} ${times}`);
+    },
     { ...NEW_CASE, away_s: 1800, when: "night" },
-    { ...RAISES, away_s: seconds(t("离家多久", "Away for")), when: { ...when, options: TIMES } },
+    {
+      ...RAISES,
+      away_s: seconds(t("离家多久", "Away for")),
+      ring_s: {
+        type: "seconds",
+        label: t("先只询问本人，多久后报警", "Only ask at first, and ring after"),
+        help: t("留空则到“离家多久”即生成预警", "Empty: a case opens after “Away for”"),
+        isOptional: true,
+      },
+      habit_times: optional(
+        t("且超过平时夜间外出的几倍", "And times the usual outing"),
+        t("仅用于夜间；留空表示不用", "Only at night. Empty turns it off"),
+      ),
+      when: { ...when, options: TIMES },
+    },
   );
+
+  const wandering: Spec = {
+    type: "group",
+    label: t("发现夜间徘徊", "Look for wandering at night"),
+    help: t("先询问本人；无法询问时生成任务。", "The resident is asked. Where that is not possible, it makes a task."),
+    blank: { alert: "wandering", count: 4, habit_times: 2, known_days: 7 },
+    fields: {
+      alert,
+      count: number(t("一小时内开门次数", "Uses of the door in an hour")),
+      habit_times: number(t("且超过平时次数的几倍", "And times the usual number"), OFF),
+      known_days: number(t("至少已监测几天", "Days that the home must be known")),
+    },
+  };
 
   const measures: Options = [
     ["mean", t("平均值", "Mean")],
@@ -262,10 +294,12 @@ export function ruleSpec(units: Map<string, string>, deviceKinds: Options): Spec
     together,
     inactivity,
     outings,
+    wandering,
     nights,
     bed_exit: {
       type: "group",
       label: t("夜间离床未归时预警", "Alert when somebody is not back in bed"),
+      help: t("严重程度为“一般”时生成任务，不进值班台。", "At the severity minor it makes a task, not a case."),
       blank: { ...NEW_CASE, alert: "out_of_bed", out_s: 1800 },
       fields: { ...RAISES, out_s: seconds(t("离床多久", "Out of bed for")) },
     },

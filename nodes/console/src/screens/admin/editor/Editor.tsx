@@ -42,17 +42,26 @@ function Group({ spec, value, onChange }: Props<"group">): ReactNode {
       {showsAll && editors(true)}
     </div>
   );
-  if (!spec.blank) return <Titled spec={spec}>{content}</Titled>;
+  return (
+    <Switchable spec={spec} value={value} onChange={onChange}>
+      {content}
+    </Switchable>
+  );
+}
+
+/** A part with a `blank` has a checkbox for its title, and shows its fields only while it has a value. */
+function Switchable({ spec, value, onChange, children }: Props<"group" | "tuple"> & { children: ReactNode }): ReactNode {
+  if (!spec.blank) return <Titled spec={spec}>{children}</Titled>;
   return (
     <div className="admin-wide stack gap-2">
       <Control
         type="checkbox"
         label={spec.label}
         help={spec.help}
-        text={isOn ? "yes" : ""}
+        text={value ? "yes" : ""}
         onText={(on) => onChange(on ? spec.blank : null)}
       />
-      {content}
+      {value && children}
     </div>
   );
 }
@@ -133,9 +142,9 @@ export function Editor({ spec, value, onChange }: Props): ReactNode {
         <Editor key={at} spec={part} value={asArray(value)[at]} onChange={change(at)} />
       ));
       return (
-        <Titled spec={spec}>
+        <Switchable spec={spec} {...shared}>
           <div className="admin-fields">{parts}</div>
-        </Titled>
+        </Switchable>
       );
     }
     case "custom":

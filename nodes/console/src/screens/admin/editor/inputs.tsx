@@ -47,7 +47,7 @@ export function NumberInput({ spec: { label, help, isOptional }, value, onChange
   return <Control label={label} help={help} type="number" step="any" required={!isOptional} {...typed} />;
 }
 
-export function SecondsInput({ spec: { label, help }, value, onChange }: Props): ReactNode {
+export function SecondsInput({ spec: { label, help, isOptional }, value, onChange }: Props<"seconds">): ReactNode {
   const [size, setSize] = useState<number>(unitOf(Number(value))[0]);
   const formatted = typeof value === "number" ? String(value / size) : "";
   const typed = useTyped(value, onChange, formatted, (text) => (text === "" ? null : Math.round(Number(text) * size)));
@@ -57,7 +57,7 @@ export function SecondsInput({ spec: { label, help }, value, onChange }: Props):
   }
   return (
     <div className="admin-span">
-      <Control label={label} help={help} type="number" step="any" min={0} required {...typed} />
+      <Control label={label} help={help} type="number" step="any" min={0} required={!isOptional} {...typed} />
       <select
         className="form-select"
         aria-label={t(`${label}的单位`, `Unit of ${label}`)}

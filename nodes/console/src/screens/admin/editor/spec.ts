@@ -31,15 +31,16 @@ export interface ListSpec {
 
 export type Spec = { label: string; help?: string; isRare?: boolean } & (
   | { type: "number"; isOptional?: boolean }
-  | { type: "seconds" | "flag" | "moment" }
+  | { type: "seconds"; isOptional?: boolean }
+  | { type: "flag" | "moment" }
   | { type: "text"; input?: "date"; pattern?: string; isOptional?: boolean }
   /** Names in one line. */
   | { type: "names" }
   /** An open choice also takes a value that is none of its options. */
   | { type: "choice"; options: Options; isOpen?: boolean }
   | { type: "choices"; options: Options; none?: string }
-  /** An array with one entry for each of `parts`. */
-  | { type: "tuple"; parts: Spec[] }
+  /** An array with one entry for each of `parts`. `blank` makes it optional, as it does a group. */
+  | { type: "tuple"; parts: Spec[]; blank?: Json[] }
   | { type: "custom"; render: (value: Json, onChange: (value: Json) => void) => ReactNode }
   | GroupSpec
   | ListSpec
