@@ -323,9 +323,8 @@ def event_kinds() -> Page:
 
 
 def current_model_views() -> list[Path]:
-    """The newest version of each view in the zoo, except those that only a site with a check-in takes."""
-    chosen_by_site = first(r"static FOR_CHECK_IN(.*?);", read("models/serving/src/shipped.rs"))
-    paths = sorted(it for it in ROOT.glob("models/zoo/*/view.toml") if f'"{it.parent.name}"' not in chosen_by_site)
+    """The newest version of each view in the zoo."""
+    paths = sorted(ROOT.glob("models/zoo/*/view.toml"))
     newest = {toml(it)["name"]: it for it in sorted(paths, key=lambda it: toml(it)["version"])}
     return sorted(newest.values())
 
@@ -369,16 +368,13 @@ def default_rules() -> Page:
     """Default alert rules"""
     yield ("A new cluster starts with the built-in set. [rules.toml](../../deploy/examples/rules.toml) explains the"
            " keys, and [Alert rules](alert-rules.md) how rules behave.")
-    built_in, suggested = (tomllib.loads(hearth("rules", "show", flag)) for flag in ("--built-in", "--suggested"))
-    changed = {key: value for key, value in suggested.items() if value != built_in.get(key)}
-    for title, rules in (("The built-in set", built_in), ("What the suggested set replaces", changed)):
-        lists = {key: it for key, it in rules.items() if it and isinstance(it, list) and isinstance(it[0], dict)}
-        yield f"## {title}"
-        yield table("Key, Value", ((code(key), code(literal(it))) for key, it in rules.items() if key not in lists))
-        for name, entries in lists.items():
-            keys = dict.fromkeys(key for entry in entries for key in entry)
-            yield f"### `[[{name}]]`"
-            yield table(code(*keys), ((code(literal(it[key])) if key in it else "" for key in keys) for it in entries))
+    rules = tomllib.loads(hearth("rules", "show", "--built-in"))
+    lists = {key: it for key, it in rules.items() if it and isinstance(it, list) and isinstance(it[0], dict)}
+    yield table("Key, Value", ((code(key), code(literal(it))) for key, it in rules.items() if key not in lists))
+    for name, entries in lists.items():
+        keys = dict.fromkeys(key for entry in entries for key in entry)
+        yield f"## `[[{name}]]`"
+        yield table(code(*keys), ((code(literal(it[key])) if key in it else "" for key in keys) for it in entries))
 
 
 def policy_facts() -> Page:

@@ -63,7 +63,7 @@ pub(crate) fn main() -> anyhow::Result<()> {
 async fn backtest(nodes: &Trio) -> anyhow::Result<String> {
     let (client, begun) = (Client::new(&nodes.members[0].grpc)?, Instant::now());
     let request =
-        BacktestRequest { name: "home_hazard".into(), version: "2".into(), ..Default::default() };
+        BacktestRequest { name: "home_hazard".into(), version: "4".into(), ..Default::default() };
     let mut updates = client::rpc!(client, models_client.backtest(request)).await?;
     let result = loop {
         if let Some(result) = updates.message().await?.context("the backtest's result")?.result {

@@ -4,17 +4,12 @@
 //!
 //! People work on a case as it is opened here and close it two hours later, so that the next hazard of
 //! the same home opens one again.
-//!
-//! The model `home_hazard` sees the same events, and both are also run on the recorded flats.
 
-mod lying_still;
 mod told;
 
 use anyhow::Context as _;
 use benches as _;
 use cases::{Action, CaseStep, Work};
-use lying_still::HazardModel;
-use rules::{RulePush, Rules};
 use rustix::time::{ClockId, clock_gettime};
 use schema::table::{Cell, encode_row};
 use schema::{At, Change};
@@ -22,7 +17,6 @@ use simulate::{District, Feed, Plan};
 use state::{Command, Level, State};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 use told::Told;
 
@@ -39,42 +33,26 @@ const TICK_US: i64 = 60_000_000;
 const CLOSED_AFTER_US: i64 = 2 * 3_600_000_000;
 /// A case that comes this long after its hazard still counts as found.
 const GRACE_US: i64 = 3_600_000_000;
-const COLLAPSES_APART_H: i64 = 5;
-const MODEL: &str = "home_hazard";
 /// Hazards of the truth and the alerts that mean them.
-const WATCHED: [(&str, &[&str]); 7] = [
+const WATCHED: [(&str, &[&str]); 6] = [
     ("gas", &["gas_leak"]),
     ("smoke", &["smoke"]),
     ("inactivity", &["inactivity"]),
-    ("inactivity", &[MODEL]),
     ("apnoea", &["no_breath", "breath_low"]),
     ("co", &["carbon_monoxide"]),
-    ("wandering", &["gone_at_night", "wandering"]),
+    ("wandering", &["gone_at_night"]),
 ];
 
 pub(crate) fn main() -> anyhow::Result<()> {
     let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(PEOPLE);
     let days = benches::asked("HEARTH_DAYS")?.unwrap_or(DAYS);
     let plan = Plan { people, days, seed: SEED, hazard_rate: HAZARD_RATE, ..Plan::default() };
-    let zoo = Path::new(env!("CARGO_MANIFEST_DIR")).join("../models/zoo");
-    // The folder of another version may be given as an argument.
-    let given =
-        std::env::args().skip(1).map(PathBuf::from).find(|it| it.join("view.toml").exists());
-    let mut model = HazardModel::load(&given.unwrap_or_else(|| zoo.join(MODEL)))?;
-    let flats = lying_still::table(&lying_still::compare(&model, COLLAPSES_APART_H)?);
-    println!("{flats}");
     let district = District::generate(&plan)?;
     let mut run = Run::new(plan.start_us, Told::of(&district)?);
-    let push = RulePush::new(&Rules::suggested(), "recall", "the suggested set");
-    run.put(&Command::PushRules(Box::new(push)))?;
     run.load(&district)?;
     let loaded = std::mem::take(&mut run.took);
     println!("registers: {} rows, {:.2} us each to apply", run.rows, micros(loaded, run.rows));
-    run.live(&district, days, &mut model)?;
-    for (dwelling, opened_us) in model.cases {
-        let key = (dwelling.clone(), opened_us);
-        run.cases.insert(key, Case { kind: MODEL.to_owned(), dwelling, opened_us });
-    }
+    run.live(&district, days)?;
     let text = run.judge(&district)?;
     println!("{text}");
     Ok(())
@@ -124,12 +102,7 @@ impl Run {
         Ok(())
     }
 
-    fn live(
-        &mut self,
-        district: &District,
-        days: u32,
-        model: &mut HazardModel,
-    ) -> anyhow::Result<()> {
+    fn live(&mut self, district: &District, days: u32) -> anyhow::Result<()> {
         let mut feed = Feed::new(district, 0..days);
         while let Some(next_us) = feed.next_us() {
             while self.now_us + TICK_US < next_us {
@@ -141,9 +114,6 @@ impl Run {
             let events: Vec<_> = arrived.map(|arrival| arrival.event).collect();
             for event in &events {
                 self.told.see(event);
-                if let Some(dwelling) = self.state.homes().dwelling_of_device(&event.device_id) {
-                    model.see(dwelling, event, self.now_us)?;
-                }
             }
             self.events += events.len() as u64;
             self.step(&Command::IngestEvents { events })?;
@@ -241,11 +211,10 @@ impl Run {
                 .count();
             let at = |share: f64| after.get((after.len() as f64 * share) as usize).or(after.last());
             let [half, most] = [at(0.5), at(0.99)].map(|s| s.copied().unwrap_or(f64::NAN) / 60.0);
-            let by = if alerts.contains(&MODEL) { ", by `home_hazard`" } else { "" };
             // Writing into a string cannot fail.
             let _ = writeln!(
                 text,
-                "| {kind}{by} | {} | {} | {:.3} | {:.3} | {half:.1} min, {most:.1} min | {} | {false_ones} | {:.5} |",
+                "| {kind} | {} | {} | {:.3} | {:.3} | {half:.1} min, {most:.1} min | {} | {false_ones} | {:.5} |",
                 real.len(),
                 after.len(),
                 of(after.len()),

@@ -131,14 +131,14 @@ mod tests {
 
     #[test]
     fn an_alert_that_no_row_can_reach_is_not_possible() {
-        let shipped = include_str!("../zoo/home_hazard_3/manifest.toml");
+        let shipped = include_str!("../zoo/home_hazard_4/manifest.toml");
         let is_possible = |from: &str, to: &str| {
             assert!(shipped.contains(from));
             Manifest::parse(&shipped.replace(from, to)).unwrap().possible_alert().is_some()
         };
-        assert!(is_possible("{ from = 2.0 }", "{ from = 100.0 }"));
-        assert!(!is_possible("{ from = 2.0 }", "{ from = 120.0 }"));
-        assert!(!is_possible("min_score = 0.6778", "min_score = 67.78"));
+        assert!(is_possible("{ from = 0.4 }", "{ from = 100.0 }"));
+        assert!(!is_possible("{ from = 0.4 }", "{ from = 120.0 }"));
+        assert!(!is_possible("min_score = 0.9", "min_score = 90.9"));
     }
 
     #[test]

@@ -11,7 +11,7 @@ const SILENT_MAX_S: u32 = 120;
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Confirm {
-    /// A score from here up to `alert.min_score` is a suspicion.
+    /// A score from here up to the first threshold of `[alert]` is a suspicion.
     pub suspected_score: f64,
     /// A suspicion opens the case if no sample follows it for so long.
     pub silent_s: u32,
@@ -23,8 +23,8 @@ pub struct Confirm {
 impl Confirm {
     pub(crate) fn check(&self, manifest: &Manifest) -> Result<(), String> {
         let Some(alert) = &manifest.alert else { return Err("confirm needs [alert]".into()) };
-        if !self.suspected_score.is_finite() || self.suspected_score >= alert.min_score {
-            return Err("confirm.suspected_score must be a number below alert.min_score".into());
+        if !self.suspected_score.is_finite() || self.suspected_score >= alert.first_score() {
+            return Err("confirm.suspected_score must be a number below alert.min_score and alert.ask_score".into());
         }
         // A change of band is always stored, and a new leader finds a suspicion by the stored score.
         if !manifest.bands.iter().any(|it| it.min_score.total_cmp(&self.suspected_score).is_eq()) {

@@ -1,10 +1,8 @@
 //! `[coverage]` of a manifest: how much of a row must be measured for its score to have a band.
 
 use crate::Manifest;
+pub use registry::UNKNOWN_BAND;
 use serde::{Deserialize, Serialize};
-
-/// The band of a score that rests on too little.
-pub const UNKNOWN_BAND: &str = "unknown";
 
 /// A row must meet every condition that is given.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

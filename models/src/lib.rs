@@ -9,6 +9,7 @@
     )
 )]
 
+mod alert;
 mod applies;
 mod background;
 mod batch;
@@ -50,6 +51,7 @@ mod validation;
 mod view_fit;
 mod wire;
 
+pub use alert::{Alert, Threshold};
 pub use applies::{Applies, Span};
 pub use background::Background;
 pub use batch::Batch;
@@ -68,7 +70,7 @@ pub use linfa::{
     lack_of_skill, measure,
 };
 pub use loading::{Loaded, load_package, work_name};
-pub use manifest::{Alert, Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
+pub use manifest::{Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
 pub use mlflow::{is_mlflow_folder, read_mlflow_onnx};
 pub use model::{Model, TensorSpec};
 pub use onnx::{OnnxModel, Runtime, check_score_meaning};

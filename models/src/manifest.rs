@@ -8,8 +8,8 @@ use crate::oversight::check_bands;
 use registry::{Gates, check_name};
 
 use crate::{
-    Applies, Confirm, CoverageRule, Effect, Error, FeatureDemand, Layout, Priority, ScoringPolicy,
-    WatchRules,
+    Alert, Applies, Confirm, CoverageRule, Effect, Error, FeatureDemand, Layout, Priority,
+    ScoringPolicy, WatchRules,
 };
 
 /// The longest manifest, in bytes.
@@ -168,18 +168,6 @@ pub struct Band {
     pub min_score: f64,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Alert {
-    pub min_score: f64,
-    pub kind: String,
-    /// critical, major or minor.
-    pub severity: String,
-    /// The rows whose score may raise a case; all where it is empty.
-    #[serde(default, skip_serializing_if = "Applies::is_empty")]
-    pub applies: Applies,
-}
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reason {
@@ -291,22 +279,7 @@ impl Manifest {
         self.watch.check()?;
         if let Some(alert) = &self.alert {
             check_name("alert.kind", &alert.kind)?;
-            if self.entity.parse().is_ok_and(|kind: schema::EntityKind| !kind.has_place()) {
-                return Err(refuse(&format!(
-                    "alert needs an entity with a place, and a {} has none",
-                    self.entity
-                )));
-            }
-            alert.applies.check(&self.features).map_err(|said| refuse(&format!("alert.{said}")))?;
-            if !alert.min_score.is_finite() {
-                return Err(refuse("alert.min_score must be a finite number"));
-            }
-            if !["critical", "major", "minor"].contains(&alert.severity.as_str()) {
-                return Err(refuse(&format!(
-                    "alert.severity `{}` must be critical, major or minor",
-                    alert.severity
-                )));
-            }
+            alert.check(self).map_err(|said| refuse(&said))?;
         }
         if let Some(confirm) = &self.confirm {
             confirm.check(self).map_err(|said| refuse(&said))?;

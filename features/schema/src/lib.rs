@@ -66,5 +66,5 @@ pub use tables::chronicle::{CHRONICLES, Chronicle, ROWS_READ_MAX};
 pub use tables::class::Class;
 pub use tables::row_source::{RowPredicate, RowQuery, RowSource};
 pub use tables::{civil, derived, lake, personal, retention, table};
-pub use words::{Condition, OUTAGE, Severity};
+pub use words::{Condition, OUTAGE, RESIDENT_ONLY, Severity};
 pub use zone::Zone;

@@ -39,3 +39,6 @@ words! { Condition { Pending "pending", Firing "firing", Clearing "clearing", Cl
 
 /// The kind of the one alert that explains many.
 pub const OUTAGE: &str = "outage";
+
+/// The level of a finding that only asks the resident. It opens no case where nobody can be asked.
+pub const RESIDENT_ONLY: u32 = 0;

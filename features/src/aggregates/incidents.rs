@@ -4,7 +4,7 @@ use crate::aggregates::part::{EPISODE_GAP_US, Span, join_spans};
 use schema::{CellRef, Cells, Chronicle, derived};
 
 /// The ways of closing a case which say that it was no incident of its own.
-pub const DISMISSED_AS: [&str; 3] = ["false_alarm", "test", "duplicate"];
+pub const DISMISSED_AS: [&str; 4] = ["false_alarm", "test", "duplicate", "withdrawn"];
 /// `alert.model` of a case that a rule raised. Its reading counts already, though a wrong clock may date it otherwise.
 pub const RAISED_BY_RULE: &str = "rules";
 

@@ -379,7 +379,7 @@ CREATE OR REPLACE VIEW hearth.civil.v_hazard AS
 SELECT alert_id, dwelling_id, region, kind, raised_ts, closed_ts FROM hearth.civil.alert
 WHERE coalesce(model, '') IN ('', 'rules')
   AND kind NOT IN ('device_offline', 'device_fault', 'battery_low', 'battery_critical', 'tamper', 'end_of_life', 'outage')
-  AND coalesce(closed_as NOT IN ('duplicate', 'false_alarm', 'test'), true) AND suppressed_by IS NULL;
+  AND coalesce(closed_as NOT IN ('duplicate', 'false_alarm', 'test', 'withdrawn'), true) AND suppressed_by IS NULL;
 
 -- Other departments' cases that were filed, as they stood after each day with a step.
 CREATE OR REPLACE VIEW hearth.civil.v_case AS
@@ -607,7 +607,7 @@ SELECT alert_id, region, left(coalesce(hearth.civil.street_of(region), region), 
        (epoch_us(feedback_ts) - epoch_us(coalesce(opened_ts, raised_ts))) / 1e6 AS feedback_s,
        (epoch_us(closed_ts) - epoch_us(coalesce(opened_ts, raised_ts))) / 1e6 AS close_s
 FROM hearth.civil.alert
-WHERE closed_as IS DISTINCT FROM 'duplicate' AND suppressed_by IS NULL;
+WHERE coalesce(closed_as, '') NOT IN ('duplicate', 'withdrawn') AND suppressed_by IS NULL;
 
 -- How well the linkage keeps its times. A step's share is of the cases that took it or missed its deadline.
 CREATE OR REPLACE VIEW hearth.civil.v_alert_sla AS

@@ -28,5 +28,8 @@ pub use registry::{Killed, Registry};
 pub use routing::{Route, bucket, in_canary, in_shadow};
 pub use version::{By, Change, Digests, Outcome, Push, Status, Verdict, Version};
 
+/// The band of a score that rests on too little.
+pub const UNKNOWN_BAND: &str = "unknown";
+
 /// How many columns a model's scores may be grouped by.
 pub const GROUP_COLUMNS_MAX: usize = 8;

@@ -34,7 +34,7 @@ pub use assignments::{Assignments, Purpose};
 pub use batch::{Basis, EntityScore, Finding, ScoreBatch};
 pub use captures::{Capture, CapturedRow, Captures};
 pub use latest::LatestScores;
-pub use models::{ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
+pub use models::{Detector, ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
 pub use newest_score::NewestScore;
 pub use score_features::FeatureInputs;
 pub use scoring_state::{Affected, Cursor, ScoringState};

@@ -14,7 +14,7 @@ words! { ModelAction {
 } }
 
 /// A package whose bytes a quorum of nodes holds and that whoever took it has validated.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ModelRecord {
     pub name: String,
     pub version: String,
@@ -27,6 +27,18 @@ pub struct ModelRecord {
     pub view: String,
     pub features: Vec<String>,
     pub author: String,
+    #[serde(default, with = "schema::added")]
+    pub detector: Option<Detector>,
+}
+
+/// What the state needs of a manifest's `[alert]` that asks first or replaces rules.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Detector {
+    /// The kind of its cases.
+    pub kind: String,
+    /// A finding with a lower score only asks the resident.
+    pub ring_score: f64,
+    pub replaces_rules: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -67,6 +79,10 @@ pub struct ModelStep {
 impl Scoring {
     pub fn model(&self, name: &str, version: &str) -> Option<&ModelRecord> {
         self.models.get(&(name.to_owned(), version.to_owned())).map(Arc::as_ref)
+    }
+
+    pub fn detector(&self, name: &str, version: &str) -> Option<&Detector> {
+        self.model(name, version)?.detector.as_ref()
     }
 
     pub fn push_model(

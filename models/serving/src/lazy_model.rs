@@ -99,7 +99,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_failed_load_answers_with_its_cause_and_asks_for_another_attempt() {
-        let package = Package::read_dir(std::path::Path::new("../zoo/home_hazard")).unwrap();
+        let package = Package::read_dir(std::path::Path::new("../zoo/home_hazard_4")).unwrap();
         let package = package.with_file("model.linfa", "no model".to_owned()).unwrap();
         let runtime = Runtime::load(crate::native::onnxruntime(None)).unwrap();
         let on_failure = Arc::new(Notify::new());

@@ -17,8 +17,8 @@ macro_rules! package {
 /// The names and contents of a package's files.
 pub type Files = &'static [(&'static str, &'static [u8])];
 
-static FALL_DETECT: &[Files] = &[package!("fall_detect_2")];
-static HOME_HAZARD: &[Files] = &[package!("home_hazard_2", "model.linfa")];
+static FALL_DETECT: &[Files] = &[package!("fall_detect_4")];
+static HOME_HAZARD: &[Files] = &[package!("home_hazard_4", "model.linfa")];
 
 /// The models that a new cluster starts with, each with its versions.
 pub static SAFETY: [(&str, &[Files]); 2] =
@@ -44,7 +44,31 @@ pub struct Superseded {
     pub manifest_sha256: &'static str,
 }
 
-pub static SUPERSEDED: [Superseded; 6] = [
+pub static SUPERSEDED: [Superseded; 10] = [
+    Superseded {
+        name: "fall_detect",
+        version: "2",
+        model_sha256: "7aba66f5839451e7a1f8aa5c9dcf13d88d48f53c1835619a3630682106ec6fc0",
+        manifest_sha256: "4166916ca1d7c8e1c7210c83c9f438a475de591f6cd5e04fe5728adfdaf03df8",
+    },
+    Superseded {
+        name: "fall_detect",
+        version: "3",
+        model_sha256: "2f39cedf95c08c52225ff22ff46f8d14538ac6bdb67f53e87aaff088d68713b6",
+        manifest_sha256: "4eb1b67572ca13223893b169cf902a3abd9471f6e80ff97feec97cd6c1f00c5a",
+    },
+    Superseded {
+        name: "home_hazard",
+        version: "2",
+        model_sha256: "2807d0a6508a0e423f975d14bafa72729b0f83c780e2ea5be5cbf8e53b7dfdf7",
+        manifest_sha256: "7315c9335272218c4da3cb0c5f4d326b791f2257385e692323a1854510c33096",
+    },
+    Superseded {
+        name: "home_hazard",
+        version: "3",
+        model_sha256: "2807d0a6508a0e423f975d14bafa72729b0f83c780e2ea5be5cbf8e53b7dfdf7",
+        manifest_sha256: "4814972e91907e892d0bd44af310f21590d1c1ecf1ed27d78948274caad903b4",
+    },
     Superseded {
         name: "fall_detect",
         version: "1",
@@ -82,11 +106,6 @@ pub static SUPERSEDED: [Superseded; 6] = [
         manifest_sha256: "70f1092b937bd88b9219d65884a6f3cd521afdf9255ddf4110cf571bd09f71ad",
     },
 ];
-
-/// Newer versions that are tuned for asking the resident first. Where nobody is asked they would flood the desk, so
-/// a site has to choose them.
-pub static FOR_CHECK_IN: &[Files] =
-    &[package!("fall_detect_3"), package!("home_hazard_3", "model.linfa")];
 
 /// A points scorecard of the same name as the trees.
 pub static CHALLENGER: Files = package!("fall_risk_card": "manifest.toml", "model.linfa", "golden.csv", "background.csv", "card.md");

@@ -233,12 +233,12 @@ mod tests {
             ("fall_risk", "assessed_ability", 4.0, "ability: severely dependent"),
             ("fall_risk_2", "female", 0.0, "sex: male"),
             ("subsidy_triage", "disability_grade", 4.0, "certificate: mild"),
-            ("home_hazard", "water_leak", 0.0, "a water leak: no"),
-            ("home_hazard", "sos", 0.0, "was pressed: no"),
-            ("home_hazard", "gas", 0.0, "gas in the air: none"),
-            ("home_hazard_2", "heat", 3.16, "a high room temperature"),
-            ("home_hazard", "stillness", 0.0, "long: none"),
-            ("fall_detect", "wrist", 120.0, "the last six seconds"),
+            ("home_hazard_4", "water_leak", 0.0, "a water leak: no"),
+            ("home_hazard_4", "sos", 0.0, "was pressed: no"),
+            ("home_hazard_4", "gas", 0.0, "gas in the air: none"),
+            ("home_hazard_4", "heat", 3.16, "a high room temperature"),
+            ("home_hazard_4", "stillness", 0.0, "long: none"),
+            ("fall_detect_4", "wrist", 120.0, "the last half minute"),
             ("satisfaction", "comment", 10.0, "评价内容 / the comment"),
         ] {
             let reason = reason(model, feature, value);

@@ -11,7 +11,13 @@ struct Hint {
     meant: &'static str,
 }
 
-const HINTS: [Hint; 4] = [
+const HINTS: [Hint; 6] = [
+    Hint { command: "hearth rules show", typed: "--suggested", meant: "--built-in" },
+    Hint {
+        command: "hearth cluster take-shipped",
+        typed: "--check-in",
+        meant: "hearth cluster take-shipped",
+    },
     Hint { command: "hearth", typed: "--why", meant: "--reason" },
     Hint { command: "hearth [", typed: "away", meant: "hearth absence" },
     Hint { command: "hearth settings", typed: "zone", meant: "hearth settings time-zone" },
@@ -74,6 +80,11 @@ mod tests {
             (&["alrt"], ["alrt", "'alert'"]),
             (&["model", "kill", "m", "--why", "x"], ["--why", "'--reason'"]),
             (&["model", "kill", "m", "--undo"], ["--undo", "'hearth model revive'"]),
+            (&["rules", "show", "--suggested"], ["--suggested", "'--built-in'"]),
+            (
+                &["cluster", "take-shipped", "--check-in"],
+                ["--check-in", "'hearth cluster take-shipped'"],
+            ),
             (&["away", "list"], ["away", "'hearth absence'"]),
             (&["account", "totp", "enroll"], ["enroll", "'enrol'"]),
             (&["settings", "timezone", "UTC"], ["timezone", "'time-zone'"]),

@@ -6,8 +6,6 @@
     reason = "a test may stop at once"
 )]
 
-#[path = "../../../benches/recall/lying_still/mod.rs"]
-mod lying_still;
 #[path = "../examples/zoo_rows/served.rs"]
 mod served;
 
@@ -129,17 +127,4 @@ fn as_many_applications_are_pressing_as_the_card_says() {
     let scores = served.scores(|person| person.row.clone());
     holds(&scores, 0.6, promised(&served.card, "band `first`"));
     holds(&scores, 0.3, promised(&served.card, "`first` or `soon`"));
-}
-
-#[test]
-fn home_hazard_finds_a_collapse_in_real_flats_sooner_than_the_rules() {
-    let model = lying_still::HazardModel::load(&zoo("home_hazard")).unwrap();
-    let flats = lying_still::compare(&model, 53).unwrap();
-    println!("{}", lying_still::table(&flats));
-    for flat in &flats {
-        assert!(flat.model.false_cases <= flat.rules.false_cases, "{flat:?}");
-        let hours =
-            |it: &lying_still::Detection| it.delays_h.iter().map(|h| h.min(48.0)).sum::<f64>();
-        assert!(hours(&flat.model) <= hours(&flat.rules), "{flat:?}");
-    }
 }

@@ -20,10 +20,11 @@ const AHEAD_FOR: Duration = Duration::from_secs(3);
 
 /// The rules of the configuration, where the log has not said better ones yet: a cluster that has
 /// none but the built-in ones takes them, and a later version always counts more.
-fn wanted_rules<'a>(configured: Option<&'a Rules>, known: &Rules) -> Option<&'a Rules> {
-    let wanted = configured?;
+fn wanted_rules<'a>(configured: Option<&'a Rules>, state: &state::State) -> Option<&'a Rules> {
+    let wanted = configured.filter(|it| !it.has_night_habits() || state.level() >= Level::V2)?;
+    let (known, is_built_in) = (&state.monitor().rules, state.monitor().history.is_empty());
     let is_new = wanted.version > known.version
-        || (wanted.version == known.version && known.is_built_in() && wanted != known);
+        || (wanted.version == known.version && is_built_in && wanted != known);
     is_new.then_some(wanted)
 }
 
@@ -37,7 +38,7 @@ impl Replica {
     /// Whether the rules of this node's configuration are about to replace those in force.
     pub fn has_newer_rules(&self) -> bool {
         let configured = self.settings().rules.as_ref();
-        wanted_rules(configured, &self.machine().read().monitor().rules).is_some()
+        wanted_rules(configured, &self.machine().read()).is_some()
     }
 }
 
@@ -46,8 +47,7 @@ pub(crate) async fn tick(replica: Arc<Replica>) {
         let (mut pause, mut ahead_since) = (TIMER_LOOK, None);
         while tenure.tick(std::mem::replace(&mut pause, TIMER_LOOK)).await {
             let configured = replica.settings().rules.as_ref();
-            let rules =
-                wanted_rules(configured, &replica.machine().read().monitor().rules).cloned();
+            let rules = wanted_rules(configured, &replica.machine().read()).cloned();
             if let Some(rules) = rules {
                 let version = rules.version;
                 // One that cannot be used is refused by the log, in its own words.

@@ -164,7 +164,9 @@ impl<'a> Pending<'a> {
         }
         self.lift_if_earlier(state, at);
         let outcome = self.outcome(state).or_else(|| {
-            state.take_findings(at, vec![self.alarm.verdict.clone()]);
+            if !crate::tasks::has_sign(state, &self.alarm.verdict) {
+                state.take_findings(at, vec![self.alarm.verdict.clone()]);
+            }
             self.outcome(state)
         });
         self.record(state, at, outcome.unwrap_or(Outcome::Fault(None)));

@@ -98,6 +98,7 @@ impl State {
             check_due: false,
             views_changed: false,
         };
+        state.monitor.replace(migrate::FIRST_RULES.clone(), state.features.kinds());
         migrate::set_old_rules(&mut state);
         state
     }
@@ -300,6 +301,10 @@ impl State {
                 Reply::Done
             }
             Command::PushModel(push) => self.scoring.push_model(at, *push, changes).into(),
+            Command::PushDetector(mut push, detector) => {
+                push.record.detector = Some(detector);
+                self.scoring.push_model(at, *push, changes).into()
+            }
             Command::ReportModel(report) => self.scoring.report_model(at, *report, changes).into(),
             Command::ReportMeasuredModel(mut report, footprint) => {
                 report.verdict.footprint = Some(footprint);

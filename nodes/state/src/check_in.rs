@@ -172,7 +172,8 @@ fn answer_or_move(state: &mut State, at: At, seen: &Seen<'_>) {
         return;
     }
     let (check_ins, device) = (&state.cases.casework.check_ins, event.device_id);
-    let of_home = state.homes().dwelling_of_device(device).map_or(&[][..], |it| check_ins.at(it));
+    let dwelling = state.homes().dwelling_of_device(device).map(str::to_owned);
+    let of_home = dwelling.as_ref().map_or(&[][..], |it| check_ins.at(it));
     let asked = check_ins.at(device).to_vec();
     let mut all = [asked.as_slice(), of_home].concat();
     all.sort();
@@ -185,7 +186,11 @@ fn answer_or_move(state: &mut State, at: At, seen: &Seen<'_>) {
     if answered.is_empty() && answer.is_some() {
         answered.extend(asked.last());
     }
+    let movement = check_in::Movement { device, kind, value: event.value, at_us };
     state.write_cases(|cases| {
+        if let Some(dwelling) = dwelling.filter(|_| is_movement) {
+            cases.casework.check_ins.cancel_postponed(&dwelling);
+        }
         if let Some(answer) = if is_call { Some(Answer::Help) } else { answer } {
             for id in answered {
                 // Refused for a case that is gone.
@@ -196,7 +201,7 @@ fn answer_or_move(state: &mut State, at: At, seen: &Seen<'_>) {
             if seen.is_press() {
                 check_in::overtake_check_in(cases, at, id);
             } else if is_movement {
-                check_in::moved(cases, at, id, device, at_us);
+                check_in::moved(cases, at, id, movement);
             }
         }
     });

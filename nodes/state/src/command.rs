@@ -195,6 +195,8 @@ commands! {
     ONCE LoadRows { table: String, columns: u64, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
     /// Events as [`crate::ingest_bytes::encode`] writes them, and the row of features to capture right after them.
     REPEATABLE IngestAndCapture { events: Vec<u8>, capture: Box<scores::Capture> },
+    /// [`Self::PushModel`] of a version that asks first or replaces rules.
+    ONCE PushDetector(Box<ModelPush>, scores::Detector),
 }
 
 /// What a command answers.

@@ -7,7 +7,7 @@ use crate::migrate::old;
 use cases::{Hazard, RULES, Raise};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
-use schema::{At, Condition, EntityKind, EventRef, Kind, OUTAGE, Severity, fixed};
+use schema::{At, Condition, EntityKind, EventRef, Kind, OUTAGE, RESIDENT_ONLY, Severity, fixed};
 
 const HOUR_US: i64 = 3_600_000_000;
 
@@ -122,6 +122,9 @@ impl State {
 
     pub(crate) fn take_findings(&mut self, at: At, verdicts: Vec<Verdict>) {
         for verdict in verdicts {
+            if matches!(verdict.what, What::Over | What::Withdrawn { .. }) {
+                crate::tasks::end_sign(self, &verdict);
+            }
             if let What::Withdrawn { health } = &verdict.what {
                 self.end_withdrawn(at, &verdict, health);
                 continue;
@@ -143,8 +146,9 @@ impl State {
                         &verdict,
                         self.directory(),
                     )
+                    && !crate::stillness::yields_to_model(self, &verdict)
                 {
-                    self.fire(at, verdict, filing, open.as_deref());
+                    self.route(at, verdict, filing, open.as_deref());
                 }
                 continue;
             }
@@ -165,11 +169,17 @@ impl State {
                     }
                 }
                 (What::Over, Some(open)) => {
-                    self.write_cases(|cases| cases.set_condition(at, &open, Condition::Cleared));
+                    self.write_cases(|cases| {
+                        cases.set_condition(at, &open, Condition::Cleared);
+                        cases::check_in::came_home(cases, at, &open);
+                    });
                 }
                 (What::Wrong { event_us, reason }, Some(open)) => {
                     let cleared = (Condition::Cleared, event_us);
-                    self.write_cases(|cases| cases.correct(at, &open, cleared, &reason));
+                    self.write_cases(|cases| {
+                        cases.correct(at, &open, cleared, &reason);
+                        cases::check_in::came_home(cases, at, &open);
+                    });
                 }
                 (What::Explained { by }, Some(open)) => {
                     let parent = self.cases.alerts.open_at(OUTAGE, &by);
@@ -245,11 +255,22 @@ impl State {
         self.monitor.conditions.fires_since(*place, rule, done_us)
     }
 
-    /// What fires joins the case that is open, or becomes one.
-    fn fire(&mut self, at: At, verdict: Verdict, filing: Filing, open: Option<&str>) {
+    /// What can wait a day is a task, unless the resident is asked about it.
+    fn route(&mut self, at: At, verdict: Verdict, filing: Filing, open: Option<&str>) {
+        if !rules::can_wait(&self.monitor.conditions, &verdict) {
+            self.fire(at, verdict, filing, open);
+        } else if !matches!(verdict.what, What::Fire { level: RESIDENT_ONLY, .. })
+            || !self.fire(at, verdict.clone(), filing, open)
+        {
+            crate::tasks::add_sign(self, &verdict);
+        }
+    }
+
+    /// What fires joins the case that is open, or becomes one. False if it only asks, and nobody can be asked.
+    fn fire(&mut self, at: At, verdict: Verdict, filing: Filing, open: Option<&str>) -> bool {
         let What::Fire { severity, level, event_us, mut evidence, devices, reason } = verdict.what
         else {
-            return;
+            return false;
         };
         let doubt = self.monitor.conditions.kept().previous.doubt(&devices, &evidence);
         let is_of_reading = matches!(verdict.spot, Spot::Place(_));
@@ -279,7 +300,8 @@ impl State {
                 let is_old = had > 0 && evidence.is_empty() && open.done_us().is_none();
                 if is_old && open.severity <= severity && open.level >= level {
                     let id = open.alert_id.clone();
-                    return cases.set_condition(at, &id, Condition::Firing);
+                    cases.set_condition(at, &id, Condition::Firing);
+                    return true;
                 }
             }
             let mut raise = Raise {
@@ -297,8 +319,8 @@ impl State {
                 suppressed_by: String::new(),
             };
             filing.file(&mut raise);
-            cases.raise(at, raise);
-        });
+            cases.raise_or_ask(at, raise)
+        })
     }
 
     /// The case of a device that was taken away is over, where no other device of that place is such.

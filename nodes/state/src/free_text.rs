@@ -75,6 +75,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::CheckState { .. }
         | C::ReportState { .. }
         | C::PushModel(_)
+        | C::PushDetector(..)
         | C::ReportModel(_)
         | C::ReportMeasuredModel(..)
         | C::CompareModel { .. }

@@ -58,6 +58,7 @@ mod scoring_state;
 mod set_back;
 mod sha256;
 mod snapshot;
+mod stillness;
 mod subsidies;
 pub mod tasks;
 #[cfg(test)]
@@ -75,7 +76,7 @@ pub use doubts::UNSET_CLOCK_US;
 pub use entities::{Entities, Place};
 pub use ingest_events::IngestCounts;
 pub use level::{Level, UnknownLevel};
-pub use migrate::agreement_for_erasure;
+pub use migrate::{agreement_for_erasure, released_rule_sets};
 pub use once::Once;
 pub use recent::Recent;
 pub use replayed::Replayed;

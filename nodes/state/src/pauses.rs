@@ -14,7 +14,7 @@ const ROWS_AT_ONCE: usize = 512;
 /// Opens the case of a model's finding, unless an absence or an outage explains it.
 pub(crate) fn raise_finding(state: &mut State, at: At, raise: Raise) {
     if old::NO_PAUSES.applies(state.level) || finding_counts(state, at, &raise) {
-        state.write_cases(|cases| cases.raise(at, raise));
+        state.write_cases(|cases| cases.raise_or_ask(at, raise));
     }
 }
 

@@ -59,6 +59,21 @@ impl cases::Watchers for Watching<'_> {
         rules::pauses::is_stillness(self.conditions, kind)
     }
 
+    fn asks_whereabouts(&self, kind: &str) -> bool {
+        rules::pauses::asks_whereabouts(self.conditions, kind)
+    }
+
+    fn was_heard_since(&self, device: &str, since_us: i64) -> bool {
+        self.registers
+            .slot_of(device)
+            .is_some_and(|it| self.conditions.was_heard_since(it, since_us))
+    }
+
+    fn counts_steps(&self, device: &str) -> bool {
+        let bodies = &self.conditions.kept().bodies;
+        self.registers.slot_of(device).is_some_and(|it| bodies.has_sent(it, schema::Kind::Steps))
+    }
+
     fn dawn_us(&self, at_us: i64) -> i64 {
         self.conditions.plan().hours.dawn(at_us)
     }
@@ -90,8 +105,7 @@ impl cases::Watchers for Watching<'_> {
 
 /// Kinds that the rules in force raise, or the built-in ones.
 fn kinds_of(rules: &Rules) -> BTreeSet<String> {
-    let built_in = Rules::default();
-    rules.kinds().chain(built_in.kinds()).cloned().collect()
+    rules.kinds().chain(crate::migrate::FIRST_RULES.kinds()).cloned().collect()
 }
 
 fn triage_of(rules: &Rules) -> Triage {

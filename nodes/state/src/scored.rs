@@ -29,9 +29,9 @@ impl State {
     /// about one person, and told to those whom that one lets know.
     pub(crate) fn raise_from_score(&mut self, at: At, score: &ScoreRecord, event_us: i64) {
         let dwelling = self.homes().dwelling_of_resident(&score.resident_key).unwrap_or_default();
-        let Some(raise) = case_of(score, dwelling.to_owned(), event_us) else { return };
-        if self.open_case(&raise.kind, &raise.resident).is_some() {
-            return;
+        let Some(raise) = case_of(self, score, dwelling.to_owned(), event_us) else { return };
+        if let Some(open) = self.open_case(&raise.kind, &raise.resident) {
+            return self.cases.casework.check_ins.confirm(&open, raise.level);
         }
         if let Some(of_home) = self.open_case(&raise.kind, &raise.dwelling) {
             let by = format!("{} {}", score.model, score.version);
@@ -52,7 +52,7 @@ impl State {
         let (kind, key) = (batch.entity_kind, score.resident_key.as_str());
         let place = self.entities().place(kind, key);
         let site = place.case_site().unwrap_or_default();
-        let Some(mut raise) = case_of(score, site, finding.event_us) else { return };
+        let Some(mut raise) = case_of(self, score, site, finding.event_us) else { return };
         if kind == EntityKind::Device && attribution::measures_body(self, key) {
             attribution::filing_of_body(self, key, &raise.kind).file(&mut raise);
         } else if let Some(resident) = place.resident {
@@ -89,12 +89,14 @@ impl State {
 }
 
 /// The case that a score asks for, about the entity itself.
-fn case_of(score: &ScoreRecord, dwelling: String, event_us: i64) -> Option<Raise> {
+fn case_of(state: &State, score: &ScoreRecord, dwelling: String, event_us: i64) -> Option<Raise> {
     let wanted = score.alert.as_ref()?;
+    let detector = state.scoring.detector(&score.model, &score.version);
+    let only_asks = detector.is_some_and(|it| score.score < it.ring_score);
     Some(Raise {
         kind: wanted.kind.clone(),
         severity: wanted.severity,
-        level: 1,
+        level: if only_asks { schema::RESIDENT_ONLY } else { 1 },
         dwelling,
         resident: score.resident_key.clone(),
         evidence: Vec::new(),

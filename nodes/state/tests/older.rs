@@ -3,7 +3,7 @@
 use flate2::read::GzDecoder;
 use rules::{RulePush, Rules};
 use schema::At;
-use state::{Command, Level, Reply, State};
+use state::{Command, Level, Reply, State, released_rule_sets};
 use std::io::Read as _;
 
 /// As the program of commit a796ad9 wrote it: registers, a day of events, cases open and closed, a silence,
@@ -76,14 +76,18 @@ fn rules_that_nobody_has_edited_follow_the_program() {
             assert_eq!(apply(&mut state, &push), Reply::Done);
         }
         apply(&mut state, &Command::AgreeOn(Level::V1));
-        assert_eq!(&state.monitor().rules, pushed.unwrap_or(&Rules::default()));
+        assert_eq!(&state.monitor().rules, pushed.unwrap_or(&released_rule_sets()[0]));
         apply(&mut state, &Command::AgreeOn(Level::V2));
         assert_eq!(state.desk().founded_us, None);
         state.monitor().rules.clone()
     };
-    assert_eq!(upgraded(None), Rules::initial());
-    let own = Rules { bed_word_s: 7_200, ..Rules::default() };
-    assert_eq!(upgraded(Some(&own)), own);
+    assert_eq!(upgraded(None), Rules::default());
+    for released in released_rule_sets() {
+        let pushed = Rules { version: 7, ..released };
+        assert_eq!(upgraded(Some(&pushed)), Rules { version: 8, ..Rules::default() });
+        let own = Rules { bed_word_s: 7_200, ..pushed };
+        assert_eq!(upgraded(Some(&own)), own);
+    }
 }
 
 fn set_reading(feed: &str, reading: &str) -> Command {
@@ -128,11 +132,11 @@ fn only_the_founding_command_begins_a_new_cluster() {
 fn a_log_of_1_1_begins_a_new_cluster_by_its_first_agreement() {
     let mut state = State::new();
     apply(&mut state, &Command::AgreeOn(Level::V1));
-    assert_eq!(state.monitor().rules, Rules::initial());
+    assert_eq!(state.monitor().rules, released_rule_sets()[1]);
     let mut older = State::from_reader(&mut stored().as_slice()).unwrap();
     let rules = older.monitor().rules.clone();
     apply(&mut older, &Command::AgreeOn(Level::V1));
-    assert!(older.monitor().rules == rules && rules != Rules::initial());
+    assert!(older.monitor().rules == rules && rules != released_rule_sets()[1]);
 }
 
 #[test]

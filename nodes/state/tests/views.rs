@@ -174,6 +174,7 @@ fn a_version_never_changes_and_a_refusal_says_what_to_do() {
 
 fn push_model(name: &str) -> Command {
     let record = ModelRecord {
+        detector: None,
         name: name.to_owned(),
         version: "1".to_owned(),
         digests: registry::Digests { model: "00".repeat(32), package: "11".repeat(32) },

@@ -33,7 +33,7 @@ pub struct Backtest {
 #[derive(Clone, Debug, Default)]
 struct Entity {
     score: Option<f64>,
-    /// The score as the alert sees it, which does not rise in rows that the alert does not apply to.
+    /// The score as the alert sees it, which is nothing in rows that the alert does not apply to.
     level: Option<f64>,
     /// By threshold; empty until its first case.
     open_until_us: Vec<i64>,
@@ -254,7 +254,7 @@ impl Backtest {
             if alert.is_none_or(|it| it.applies.holds(&manifest.features, row)) {
                 score
             } else {
-                score.min(before)
+                f64::NEG_INFINITY
             }
         });
         entity.level = Some(to);

@@ -60,7 +60,9 @@ pub(super) struct Window {
 #[derive(Debug)]
 pub(super) struct Confirmation {
     rule: Confirm,
+    /// The first threshold of `[alert]`, and the one that opens a case in any event.
     alert_score: f64,
+    ring_score: f64,
     feature: usize,
     sequence: Sequence,
     /// The features that are sequences of other readings, such as air pressure.
@@ -69,11 +71,12 @@ pub(super) struct Confirmation {
 
 impl Confirmation {
     pub(super) fn of(view: &FeatureView, manifest: &Manifest) -> Option<Self> {
-        let (rule, alert_score) = (manifest.confirm?, manifest.alert.as_ref()?.min_score);
+        let (rule, alert) = (manifest.confirm?, manifest.alert.as_ref()?);
+        let (alert_score, ring_score) = (alert.first_score(), alert.min_score);
         let (feature, sequence) = Confirm::sequence_of(view)?;
         let is_other = |(at, _): &(usize, Sequence)| *at != feature && *at < view.features().len();
         let others = view.sequences().iter().copied().filter(is_other).collect();
-        Some(Self { rule, alert_score, feature, sequence, others })
+        Some(Self { rule, alert_score, ring_score, feature, sequence, others })
     }
 
     fn is_suspected(&self, score: f64) -> bool {
@@ -238,7 +241,7 @@ impl Confirmation {
     ) -> f64 {
         match window.sequel {
             Sequel::Cancel if score >= self.alert_score => stored(self.rule.suspected_score),
-            Sequel::Silence if self.is_suspected(score) => stored(self.alert_score),
+            Sequel::Silence if self.is_suspected(score) => stored(self.ring_score),
             Sequel::NothingYet if self.is_suspected(score) && window.timing != Timing::History => {
                 let deadline_us = now_us + i64::from(self.rule.silent_s) * 1_000_000;
                 wait(

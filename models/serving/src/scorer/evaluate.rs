@@ -253,8 +253,8 @@ impl Evaluation {
     }
 }
 
-/// Whether the alert's conditions have just come to hold. A score that reaches the threshold in a row that the
-/// alert does not apply to stays pending until one that it does.
+/// Whether the score has just risen to a threshold. In a row that the alert does not apply to, it stays pending until
+/// one that it does.
 fn fires_alert(
     manifest: &models::Manifest,
     change: Transition,
@@ -264,14 +264,14 @@ fn fires_alert(
 ) -> bool {
     let Some(alert) = &manifest.alert else { return false };
     let was_pending = due.tracked.is_alert_pending;
-    let is_reached =
-        change.to >= alert.min_score && (was_pending || change.crosses_alert(manifest));
-    let is_pending = is_reached && !alert.applies.holds(&manifest.features, values);
+    let before = change.from.filter(|_| !was_pending).and_then(|from| alert.reached(from));
+    let reached = alert.reached(change.to);
+    let is_pending = reached.is_some() && !alert.applies.holds(&manifest.features, values);
     if is_pending != was_pending
         && let Some(tracked) = schedule.track(due)
     {
         tracked.is_alert_pending = is_pending;
         due.tracked.is_alert_pending = is_pending;
     }
-    is_reached && !is_pending
+    reached > before && !is_pending
 }

@@ -58,10 +58,10 @@ pub(super) struct Transition {
 }
 
 impl Transition {
-    /// Whether the score has crossed the manifest's alert threshold, in either direction.
+    /// Whether the score has crossed a threshold of the manifest's alert, in either direction.
     pub(super) fn crosses_alert(self, manifest: &Manifest) -> bool {
         let Some(alert) = &manifest.alert else { return false };
-        (self.to >= alert.min_score) != self.from.is_some_and(|from| from >= alert.min_score)
+        alert.reached(self.to) != self.from.and_then(|from| alert.reached(from))
     }
 
     pub(super) fn is_worth_storing(self, manifest: &Manifest) -> bool {

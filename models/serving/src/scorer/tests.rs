@@ -15,10 +15,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 const MODEL: &str = "home_hazard";
+const VERSION: &str = "4";
 
 /// A follower on which a shipped model is active and loaded.
 async fn open(dir: &Path, model: &str) -> (Arc<MemoryHost>, Arc<Serving>) {
-    let package = Package::read_dir(Path::new("../zoo").join(model)).unwrap();
+    let package =
+        Package::read_dir(Path::new("../zoo").join(format!("{model}_{VERSION}"))).unwrap();
     let host = Arc::new(MemoryHost::with_package(package.to_bytes().into()));
     host.apply(|state, at| {
         let view =
@@ -28,7 +30,7 @@ async fn open(dir: &Path, model: &str) -> (Arc<MemoryHost>, Arc<Serving>) {
         let (registry, gates) = (&mut state.scoring.registry, Gates::default());
         let by = By { actor: "b", reason: "", forced: false, now_us: NOW_US, log_index: at.index };
         let push = Push {
-            version: "1".to_owned(),
+            version: VERSION.to_owned(),
             digests: package.digests(),
             size_bytes: 1,
             author: "a".to_owned(),
@@ -45,9 +47,9 @@ async fn open(dir: &Path, model: &str) -> (Arc<MemoryHost>, Arc<Serving>) {
             at_us: 0,
         };
         registry.register(model, push, &by).unwrap();
-        registry.report(model, "1", (1, ready), [1].into(), &by).unwrap();
-        registry.approve(model, "1", true, &by).unwrap();
-        registry.activate(model, "1", &gates, &by).unwrap();
+        registry.report(model, VERSION, (1, ready), [1].into(), &by).unwrap();
+        registry.approve(model, VERSION, true, &by).unwrap();
+        registry.activate(model, VERSION, &gates, &by).unwrap();
         Vec::new()
     });
     let settings = Settings {
@@ -65,7 +67,7 @@ async fn open(dir: &Path, model: &str) -> (Arc<MemoryHost>, Arc<Serving>) {
             .unwrap(),
     );
     loaded.ensure_running().unwrap();
-    serving.models.loaded.write().insert((model.to_owned(), "1".to_owned()), loaded);
+    serving.models.loaded.write().insert((model.to_owned(), VERSION.to_owned()), loaded);
     (host, serving)
 }
 
@@ -115,14 +117,14 @@ async fn a_worker_that_starts_before_the_active_version_is_loaded_catches_up_at_
     let (host, serving) = open(dir.path(), MODEL).await;
     host.leader.send_replace(Some(1));
     let key = |version: &str| (MODEL.to_owned(), version.to_owned());
-    let loaded = serving.models.loaded.write().remove(&key("1")).unwrap();
+    let loaded = serving.models.loaded.write().remove(&key(VERSION)).unwrap();
     serving.models.loaded.write().insert(key("0"), Arc::clone(&loaded));
     let feed = host.input_feed();
     let mut worker = super::Worker::new(Arc::clone(&serving), MODEL, Arc::clone(&feed));
     read_gas(&host, "home", 40.0);
     assert_eq!(worker.step(), Some(false));
 
-    serving.models.loaded.write().insert(key("1"), loaded);
+    serving.models.loaded.write().insert(key(VERSION), loaded);
     serving.models.loads.fetch_add(1, Ordering::Release);
     host.apply(|_, _| Vec::new());
     feed.wait();

@@ -76,6 +76,10 @@ impl Rules for RulesService {
         let rules = rules.map_err(Status::invalid_argument)?;
         let kinds = self.0.replica.machine().event_check().kinds;
         rules.check_kinds(&kinds).map_err(Status::invalid_argument)?;
+        if rules.has_night_habits() {
+            let known = self.0.replica.until_level(|it| it >= state::Level::V2).await;
+            known.map_err(|error| authorization::status::from_raft(&error))?;
+        }
         let push = RulePush::new(&rules, &request.actor, &request.note);
         let consent = Consent::new(request.ask_first, request.accept_uncovered);
         let change = Reviewed::new(&self.0, Command::PushRules(Box::new(push)), consent)?;

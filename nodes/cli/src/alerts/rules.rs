@@ -21,9 +21,6 @@ pub(crate) enum RulesCommand {
         /// The set that comes with the program, without a cluster
         #[arg(long)]
         built_in: bool,
-        /// The newest set that this program suggests, without a cluster: look at it, try it, push it
-        #[arg(long, conflicts_with = "built_in")]
-        suggested: bool,
     },
     /// Activates a rule set on every node at once; its version must be higher than the current one
     Push {
@@ -45,8 +42,7 @@ pub(crate) enum RulesCommand {
 
 pub(crate) async fn run(command: RulesCommand, remote: &Remote) -> anyhow::Result<()> {
     match command {
-        RulesCommand::Show { built_in: true, .. } => show(&Rules::initial(), remote),
-        RulesCommand::Show { suggested: true, .. } => show(&Rules::suggested(), remote),
+        RulesCommand::Show { built_in: true, .. } => show(&Rules::default(), remote),
         RulesCommand::Show { version, .. } => {
             let rules = parse(&get(version, remote).await?)?;
             show(&rules, remote)?;

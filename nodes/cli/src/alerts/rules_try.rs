@@ -198,8 +198,8 @@ async fn recorded(
     Ok(by_set)
 }
 
-const HEADINGS: [&str; 8] =
-    ["raised", "kind", "place", "severity", "level", "over", "evidence", "reason"];
+const HEADINGS: [&str; 9] =
+    ["raised", "kind", "place", "severity", "level", "over", "evidence", "reason", "opens"];
 
 fn cells(found: &Found) -> Vec<Value> {
     let over = if found.was_wrong { json!("corrected") } else { time_text(found.over_us) };
@@ -212,6 +212,7 @@ fn cells(found: &Found) -> Vec<Value> {
         over,
         json!(found.evidence.join(" ")),
         json!(found.reason),
+        json!(found.opens.as_str()),
     ]
 }
 

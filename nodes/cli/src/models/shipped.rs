@@ -7,7 +7,7 @@ use proto::hearth::{
     ChangeModelRequest, ListModelsRequest, ModelChange, ModelVersion, PushRequest,
 };
 use serving::SHIPPED_AUTHOR as AUTHOR;
-use serving::shipped::{CHALLENGER, FOR_CHECK_IN, Files, MODELS, SUPERSEDED, packed};
+use serving::shipped::{CHALLENGER, Files, MODELS, SUPERSEDED, packed};
 use sha2::{Digest as _, Sha256};
 use std::time::Duration;
 
@@ -56,12 +56,6 @@ pub(crate) fn superseded_by(package: &Package) -> anyhow::Result<Option<String>>
         });
         (is_former || older.iter().any(|it| it.digests() == digests)).then(|| version.clone())
     }))
-}
-
-/// The model's version for a site that asks its residents first.
-pub(crate) fn for_check_in(name: &str) -> anyhow::Result<Option<Package>> {
-    let packages: Result<Vec<_>, _> = FOR_CHECK_IN.iter().copied().map(packed).collect();
-    Ok(packages?.into_iter().find(|it| it.manifest().name == name))
 }
 
 /// Pushes and approves every model that comes along, and activates it where nobody has decided what is to

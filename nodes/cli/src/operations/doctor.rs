@@ -92,7 +92,7 @@ pub(crate) async fn run(remote: &Remote) -> anyhow::Result<i32> {
 
 /// `None` if the cluster does not show its models and rules to this caller.
 async fn of_shipped(client: &Client) -> Option<Finding> {
-    match tokio::time::timeout(2 * ANSWER_WITHIN, shipped_survey::survey(client, false)).await {
+    match tokio::time::timeout(2 * ANSWER_WITHIN, shipped_survey::survey(client)).await {
         Ok(Ok(items)) => Some(shipped_survey::finding(&items)),
         Ok(Err(error)) if matches!(error.downcast_ref(), Some(ClientError::Refused(it)) if it.code() == Code::PermissionDenied) => {
             None

@@ -10,8 +10,6 @@ use sha2::{Digest as _, Sha256};
 /// The name of the rule set among the models.
 pub(super) const RULES: &str = "rules";
 pub(super) const CHECK: &str = "shipped";
-/// Its version for a check-in replaces the inactivity rules.
-const STILLNESS_MODEL: &str = "home_hazard";
 const MANIFEST: &str = "manifest.toml";
 
 /// A model, or the rule set.
@@ -55,25 +53,17 @@ impl Offer {
     }
 }
 
-/// The versions for a check-in are offered if they are asked for, and where they are in use.
-pub(super) async fn survey(client: &Client, check_in: bool) -> anyhow::Result<Vec<Item>> {
-    let (mut items, mut model_finds_stillness) = (Vec::new(), false);
+pub(super) async fn survey(client: &Client) -> anyhow::Result<Vec<Item>> {
+    let mut items = Vec::new();
     let all = shipped::versions(client, "").await?;
-    for mut packages in shipped::packages()? {
+    for packages in shipped::packages()? {
         let Some(name) = packages.last().map(|it| it.manifest().name.clone()) else { continue };
         let is_known = all.iter().any(|version| version.name == name);
         let versions = if is_known { shipped::versions(client, &name).await? } else { Vec::new() };
-        if let Some(package) = shipped::for_check_in(&name)? {
-            let mut active =
-                versions.iter().filter(|it| it.state == "active" && it.killed.is_empty());
-            let is_in_use = active.any(|it| is_under_any_number(it, &package));
-            model_finds_stillness |= is_in_use && name == STILLNESS_MODEL;
-            packages.extend((check_in || is_in_use).then_some(package));
-        }
         let Some((newest, older)) = packages.split_last() else { continue };
         items.push(of_model(newest, older, &versions)?);
     }
-    items.push(of_rules(client, model_finds_stillness).await?);
+    items.push(of_rules(client).await?);
     Ok(items)
 }
 
@@ -161,45 +151,42 @@ fn of_model(
     })
 }
 
-async fn of_rules(client: &Client, model_finds_stillness: bool) -> anyhow::Result<Item> {
+async fn of_rules(client: &Client) -> anyhow::Result<Item> {
     let asked = client.call(|channel| async move {
         rules_client(channel).get(GetRulesRequest { version: 0 }).await
     });
     let set = asked.await?.into_inner();
     let in_use = crate::alerts::rules::parse(&set)?;
-    let whole = Rules { version: in_use.version, ..Rules::suggested() };
-    let shortened = Rules { inactivity: Vec::new(), ..whole.clone() };
-    let is_suggested = in_use == whole || in_use == shortened || in_use.was_suggested();
-    let mut suggested = if model_finds_stillness { shortened } else { whole };
-    let (old, new) = (serde_json::to_value(&in_use)?, serde_json::to_value(&suggested)?);
+    let mut built_in = Rules { version: in_use.version, ..Rules::default() };
+    let (old, new) = (serde_json::to_value(&in_use)?, serde_json::to_value(&built_in)?);
     let sections =
         new.as_object().into_iter().flatten().filter(|(key, value)| old.get(key) != Some(value));
     let sections = sections.map(|(key, _)| key.as_str()).collect::<Vec<_>>().join(", ");
-    let standing = if in_use == suggested {
+    let standing = if in_use == built_in {
         Standing::Current
-    } else if is_suggested || (set.log_index == 0 && in_use.is_built_in()) {
+    } else if set.log_index == 0 {
         Standing::Outdated
     } else {
         Standing::Own(format!("the site's own set differs in {sections}"))
     };
-    suggested.version = in_use.version.saturating_add((standing != Standing::Current).into());
+    built_in.version = in_use.version.saturating_add((standing != Standing::Current).into());
     Ok(Item {
         name: RULES.to_owned(),
         in_use: in_use.version.to_string(),
         standing,
-        content: format!("the suggested set, which changes {sections}"),
-        offer: Offer::Rules(Box::new(suggested)),
+        content: format!("the built-in set, which changes {sections}"),
+        offer: Offer::Rules(Box::new(built_in)),
     })
 }
 
-/// What `hearth doctor` says. Only outdated models need attention: every new cluster has the built-in rules.
+/// What `hearth doctor` says. Only outdated models need attention: unedited rules follow the program by themselves.
 pub(super) fn finding(items: &[Item]) -> Finding {
     const ADVICE: &str =
         "Run hearth cluster take-shipped; with --dry-run it says what it would do.";
     let list = |title: &str, fits: fn(&Standing) -> bool| {
         let name = |item: &Item| match item.offer {
             Offer::Model { .. } => format!("{} {}", item.name, item.offer.version()),
-            Offer::Rules(_) => "the suggested rules".to_owned(),
+            Offer::Rules(_) => "the built-in rules".to_owned(),
         };
         let names: Vec<String> = items.iter().filter(|it| fits(&it.standing)).map(name).collect();
         (!names.is_empty()).then(|| format!("{title}: {}", names.join(", ")))

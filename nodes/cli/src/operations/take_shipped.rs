@@ -12,17 +12,12 @@ use serde_json::json;
 use tonic::Code;
 
 #[derive(Debug, clap::Args)]
-#[expect(clippy::struct_excessive_bools, reason = "they are the command's flags")]
 pub(crate) struct TakeArgs {
     /// Only these models, or `rules`. A model that the cluster does not have is added only if it is named
     names: Vec<String>,
     /// Also adds every shipped model that the cluster does not have, as a new cluster needs
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// For a site that asks its residents before a case rings: takes the detectors of falls and stillness that
-    /// ask sooner and more often. Once the latter is active, it replaces the inactivity rules
-    #[arg(long)]
-    check_in: bool,
     /// Says what would be done, and changes nothing
     #[arg(long)]
     dry_run: bool,
@@ -40,7 +35,7 @@ const FAILED: &str = "failed";
 
 pub(super) async fn run(args: TakeArgs, remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
-    let mut items = survey(&client, args.check_in).await?;
+    let mut items = survey(&client).await?;
     let known: Vec<&str> = items.iter().map(|item| item.name.as_str()).collect();
     if let Some(name) = args.names.iter().find(|name| !known.contains(&name.as_str())) {
         let said = format!("{name:?} is not shipped: one of {}", known.join(", "));
@@ -52,11 +47,7 @@ pub(super) async fn run(args: TakeArgs, remote: &Remote) -> anyhow::Result<()> {
     }
     items.retain(|item| args.names.is_empty() || args.names.contains(&item.name));
     let (mut rows, mut failed) = (Vec::new(), Vec::new());
-    for mut item in items {
-        // The rules come last, and depend on the models that are active by then.
-        if item.name == RULES && args.check_in {
-            item = survey(&client, true).await?.pop().unwrap_or(item);
-        }
+    for item in items {
         let (outcome, detail) = settle(&client, &item, &args).await;
         failed.extend((outcome == FAILED).then(|| item.name.clone()));
         rows.push(vec![
@@ -118,7 +109,7 @@ async fn take(
             let request = PushRulesRequest {
                 text: rules.to_text(),
                 actor: actor.clone(),
-                note: "the suggested set".to_owned(),
+                note: "the built-in set".to_owned(),
                 ..PushRulesRequest::default()
             };
             crate::alerts::rules::push(client, &request, *confirmation).await.map(drop)

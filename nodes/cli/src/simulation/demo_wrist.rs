@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
 
-const GOLDEN: &str = include_str!("../../../../models/zoo/fall_detect_2/golden.csv");
+const GOLDEN: &str = include_str!("../../../../models/zoo/fall_detect_4/golden.csv");
 /// The rate of the model's windows, and about that of UMAFall.
 const RATE_HZ: usize = 20;
 const INTERVAL_US: i64 = 1_000_000 / RATE_HZ as i64;

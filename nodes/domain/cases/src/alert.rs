@@ -113,7 +113,7 @@ pub struct Alert {
     pub outcome: String,
     /// A photo, a report or its hash.
     pub reference: String,
-    /// handled, false_alarm, test or duplicate; empty while open.
+    /// handled, false_alarm, test, duplicate or withdrawn; empty while open.
     pub closed_as: String,
     pub log_index: u64,
     pub transitions: u32,

@@ -62,7 +62,7 @@ pub use alert::{Alert, Alerts, StepTimes, Told, Transition, Work};
 pub use calls::{Call, CallResult, log_call};
 pub use check_in::{
     Answer, Answered, CallLimit, CheckIn, CheckInPolicy, CheckInResult, CheckIns, Consent, PROMPT,
-    REMEMBERED_US, RESIDENT, Uncertain, Waits,
+    REMEMBERED_US, RESIDENT, Uncertain, WITHDRAWN, Waits,
 };
 pub use consent::{OFFICIAL, hears_the_minimum};
 pub use deadlines::awaited;

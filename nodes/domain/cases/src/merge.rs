@@ -116,8 +116,10 @@ impl Writer<'_> {
         let is_news = alert.kind != raise.kind && alert.evidence.len() < EVIDENCE_MAX;
         let is_worse = raise.severity < alert.severity || raise.level > alert.level;
         let keeps_asking = alert.is_checking_in()
-            && crate::check_in::uncertain(self, addition.hazard, &raise.model).is_some();
+            && crate::check_in::uncertain(self, addition.hazard, &raise.model, &raise.devices)
+                .is_some();
         if keeps_asking {
+            self.casework.check_ins.confirm(alert_id, raise.level);
             self.take_over(&mut alert, addition.hazard, "");
         }
         if keeps_asking || (!is_news && !is_worse) {

@@ -9,12 +9,12 @@ use schema::{At, Condition, EntityKind, Severity};
 use std::collections::BTreeSet;
 
 /// What asks for a case. Snapshots store those of models that have to wait.
-#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct Raise {
     /// The kind of alert.
     pub kind: String,
     pub severity: Severity,
-    /// A level that is told at once, beside those of the linkage; 1 for no other.
+    /// A level that is told at once, beside those of the linkage; 1 for no other. See also [`schema::RESIDENT_ONLY`].
     pub level: u32,
     /// Empty where it is not known.
     pub dwelling: String,
@@ -121,6 +121,15 @@ pub struct Actor<'a> {
 pub const MACHINE: Actor<'_> = Actor { name: "hearth", role: "machine" };
 
 impl Writer<'_> {
+    /// Takes a finding of any level. False if it only asks, and nobody can be asked.
+    pub fn raise_or_ask(&mut self, at: At, raise: Raise) -> bool {
+        if raise.level == schema::RESIDENT_ONLY {
+            return crate::check_in::prompt(self, at, raise);
+        }
+        self.raise(at, raise);
+        true
+    }
+
     /// Makes a case, or adds to the one that there is: the same hazard at the same place, whether it is
     /// still open, was merged into another, or was closed a moment ago. Gives its id.
     pub fn raise(&mut self, at: At, mut raise: Raise) -> String {
@@ -168,9 +177,10 @@ impl Writer<'_> {
         self.reopen(at, alert, MACHINE, (hazard, &reason));
     }
 
-    fn raise_anew(&mut self, at: At, mut raise: Raise) -> String {
+    pub(crate) fn raise_anew(&mut self, at: At, mut raise: Raise) -> String {
         let (level, reason) = (raise.level, std::mem::take(&mut raise.reason));
         let mut alert = self.new_case(at, raise);
+        *self.alerts_total += 1;
         let reason = reason + absent::allow_for_absences(self, &mut alert);
         let by = if alert.model.is_empty() {
             MACHINE.name.to_owned()
@@ -193,8 +203,8 @@ impl Writer<'_> {
         id
     }
 
-    /// The case of a hazard, of which nothing has been said yet.
-    fn new_case(&mut self, at: At, raise: Raise) -> Alert {
+    /// The next case, of which nothing has been said yet.
+    pub(crate) fn new_case(&self, at: At, raise: Raise) -> Alert {
         let residents = self.homes().occupants(&raise.dwelling);
         let resident = match raise.resident.as_str() {
             "" => residents.first().copied().unwrap_or_default().to_owned(),
@@ -203,10 +213,9 @@ impl Writer<'_> {
         };
         let place = if raise.dwelling.is_empty() { &resident } else { &raise.dwelling };
         let now_us = self.clock_us;
-        *self.alerts_total += 1;
         let mut alert = Alert {
             // The index of the entry and a running number: the same on every node, in order of raising.
-            alert_id: format!("a{:012}-{}", at.index, self.alerts_total),
+            alert_id: format!("a{:012}-{}", at.index, *self.alerts_total + 1),
             kind: raise.kind,
             severity: raise.severity,
             region: self.homes().region_of_place(place).unwrap_or_default(),

@@ -17,6 +17,12 @@ pub trait Watchers {
     fn reports_fall(&self, device: &str) -> bool;
     /// Whether a kind of case says that nobody moves.
     fn is_stillness(&self, kind: &str) -> bool;
+    /// Whether a kind of case is about the front door, and begins with a check-in.
+    fn asks_whereabouts(&self, kind: &str) -> bool;
+    /// Whether a device has sent anything since a time.
+    fn was_heard_since(&self, device: &str, since_us: i64) -> bool;
+    /// Whether a device has ever reported steps.
+    fn counts_steps(&self, device: &str) -> bool;
     /// When the night ends; the time itself by day.
     fn dawn_us(&self, at_us: i64) -> i64;
     /// When so much time has passed, not counting nights.
@@ -51,6 +57,9 @@ pub struct OldRules {
     /// Outdated steps and reused ids are accepted, and whom a case was about is not kept. A second detector is no new
     /// alarm, and a new alarm follows a merge into another home's case.
     pub accepts_stale_steps: bool,
+    /// A device's own alarm of stillness waits for a check-in. No movement ends the check-in of a fall, and a
+    /// housemate's watch ends that of a still home.
+    pub has_simple_check_ins: bool,
 }
 
 /// Changes cases for one entry.

@@ -45,6 +45,6 @@ fn set_rules(state: &mut State) {
 fn convert(state: &mut State, _: At, before: Level) {
     state.monitor.conditions.states_mut().is_enabled = true;
     if before <= LEVEL {
-        Arc::make_mut(&mut state.desk.tasks.rules).add_follow_ups();
+        Arc::make_mut(&mut state.desk.tasks.rules).add_follow_ups(super::task_findings(Level::V1));
     }
 }

@@ -2,7 +2,9 @@
 
 use super::{OldRule, Release};
 use crate::{Level, State};
+use cases::tasks::Finding;
 use schema::At;
+use std::sync::Arc;
 
 const LEVEL: Level = Level::V1;
 pub(super) const RELEASE: Release = Release { level: LEVEL, set_rules, convert };
@@ -36,11 +38,15 @@ pub(crate) const POSITIONAL_SNAPSHOTS: OldRule = RULE;
 fn set_rules(state: &mut State) {
     state.cases.old_rules.silences_any_danger = true;
     state.cases.old_rules.accepts_stale_steps = true;
+    state.cases.old_rules.has_simple_check_ins = true;
     state.registers.old_rules.ignores_repeats = true;
 }
 
-fn convert(state: &mut State, _: At, _: Level) {
+fn convert(state: &mut State, _: At, before: Level) {
     rules::allow_signs(&mut state.monitor.conditions);
+    if before <= LEVEL {
+        Arc::make_mut(&mut state.desk.tasks.rules).add_follow_ups(&[Finding::MinorSign]);
+    }
 }
 
 /// This version had no founding command, and took an early or eventless first agreement for it.

@@ -12,13 +12,18 @@ mod level_16;
 mod level_17;
 mod level_18;
 mod level_7;
+mod rule_sets;
 
 pub(crate) use level_7::record_scores;
 pub use level_10::agreement_for_erasure;
 pub(crate) use level_10::settle_death;
+pub(crate) use rule_sets::FIRST as FIRST_RULES;
+pub use rule_sets::released_rule_sets;
 
 use crate::{Level, State};
+use cases::tasks::Finding;
 use schema::At;
+use std::sync::Arc;
 
 /// The old rules of all releases.
 #[allow(clippy::wildcard_imports, reason = "each rule is listed once, in the file of its release")]
@@ -76,17 +81,35 @@ pub(crate) fn set_old_rules(state: &mut State) {
     state.subsidies.copy_merges(&state.registers);
 }
 
+/// The findings that task rules can take.
+pub(crate) fn task_findings(level: Level) -> &'static [Finding] {
+    let known = if level <= Level::ATTRIBUTION {
+        Finding::NeedsHelp
+    } else if level == Level::V1 {
+        Finding::VisitDue
+    } else {
+        return &Finding::ALL;
+    };
+    &Finding::ALL[..=known as usize]
+}
+
 /// Begins a new cluster. A repeat changes nothing.
 pub(crate) fn found(state: &mut State, at: At, level: Level) {
     if state.level > Level::FIRST {
         return;
     }
     if level >= Level::V1 {
-        state.monitor.initialize(state.features.kinds());
+        // Unless the configuration has given it rules.
+        if state.monitor.history.is_empty() {
+            let rules =
+                if level == Level::V1 { rule_sets::of_1_1() } else { rules::Rules::default() };
+            state.monitor.replace(rules, state.features.kinds());
+        }
         state.features.samples_mut().summaries.set_enabled(true);
     }
     if level >= Level::V2 {
         state.desk.founded_us = Some(at.time_us);
+        Arc::make_mut(&mut state.cases.casework.linkage).check_in = cases::CheckInPolicy::initial();
     }
     rise_to(state, at, level);
 }
@@ -97,7 +120,7 @@ pub(crate) fn agree_on(state: &mut State, at: At, level: Level) {
         return found(state, at, level);
     }
     if level >= Level::V2 && level > state.level {
-        state.monitor.follow_program(at, state.features.kinds());
+        rule_sets::follow_program(state, at);
     }
     rise_to(state, at, level);
 }

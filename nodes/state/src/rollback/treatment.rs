@@ -105,6 +105,7 @@ pub(super) fn of(command: &Command) -> Treatment {
             Undone("changes of policies")
         }
         C::PushModel(_)
+        | C::PushDetector(..)
         | C::StepModel(_)
         | C::AssignModel { .. }
         | C::PushView { .. }

@@ -110,6 +110,7 @@ const TABLE: &[Entry] = &[
     entry!("device_states" Positional parts.conditions.states),
     entry!("unread_samples" Tagged parts.conditions.states.faults.unread),
     entry!("signs" Tagged parts.conditions.signs),
+    entry!("door_nights" Positional parts.conditions.door_nights),
     // It follows all that the store consists of.
     entry!("backfill" Positional |from| from.backfill.as_ref().map(|(job, side)| (job, bytes_of(side))),
         |to, (job, side)| to.features.restore_backfill(job, side).map_err(damaged)?),

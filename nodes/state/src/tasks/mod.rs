@@ -3,6 +3,7 @@
 mod dismissed;
 mod follow_ups;
 mod from_scores;
+mod minor_signs;
 mod release;
 mod review;
 
@@ -10,6 +11,8 @@ pub(crate) use follow_ups::after_absence;
 pub use follow_ups::{DUE_VISIT, due_visit, follows_from};
 pub(crate) use from_scores::after_scores;
 pub use from_scores::newest_services;
+pub use minor_signs::sign_parts;
+pub(crate) use minor_signs::{add_sign, end_sign, has_sign};
 pub use release::released;
 pub(crate) use release::step_access;
 
@@ -194,11 +197,9 @@ fn close_upkeep_case(state: &mut State, at: At, task: &Task) {
 }
 
 pub(crate) fn set_rules(state: &mut State, mut rules: TaskRules) -> Result<(), Refusal> {
-    let has_follow_ups = !old::NO_FOLLOW_UPS.applies(state.level);
-    rules.check(has_follow_ups)?;
-    if has_follow_ups {
-        rules.add_follow_ups();
-    }
+    let findings = crate::migrate::task_findings(state.level);
+    rules.check(findings)?;
+    rules.add_follow_ups(findings);
     let version = state.desk.tasks.rules.version;
     if rules.version <= version {
         return Err(Refusal::Precondition(format!(
@@ -322,6 +323,7 @@ pub(crate) fn after_entry(state: &mut State) {
         follow_case(state, &rules, &id);
         follow_ups::after_case(state, &id);
         dismissed::after_case(state, &id);
+        minor_signs::after_case(state, &id);
     }
     review::advance(state, &rules);
 }

@@ -16,7 +16,7 @@ fn step(street: &mut Street, step: CheckInStep) -> Reply {
     street.done(&Command::StepCheckIn(Box::new(step)))
 }
 
-fn set_policy(street: &mut Street, table: &str) -> Reply {
+pub(super) fn set_policy(street: &mut Street, table: &str) -> Reply {
     let version = street.state.cases().casework.linkage.version + 1;
     let linkage: Box<Linkage> =
         toml::from_str(&format!("version = {version}\n[check_in]\n{table}")).unwrap();
@@ -24,14 +24,14 @@ fn set_policy(street: &mut Street, table: &str) -> Reply {
     step(street, CheckInStep::SetLinkage { linkage, check_in, actor: "a".to_owned() })
 }
 
-fn consent(street: &mut Street, agrees: bool) {
+pub(super) fn consent(street: &mut Street, agrees: bool) {
     let (resident, texts) = ("r1".to_owned(), Default::default());
     let note = CheckInStep::SetRescueNote { resident, texts, check_in: Some(agrees) };
     assert_eq!(step(street, note), Reply::Done);
 }
 
 /// `r1` has agreed, and wears `watch`.
-fn site() -> Street {
+pub(super) fn site() -> Street {
     let mut street = street();
     let cells =
         [("device_id", "watch"), ("dwelling_id", "w1"), ("kind", "wear"), ("wearer_key", "r1")];
@@ -42,7 +42,7 @@ fn site() -> Street {
 }
 
 /// A model's finding about the watch, or about the home.
-fn find(street: &mut Street, kind: &str) -> String {
+pub(super) fn find(street: &mut Street, kind: &str) -> String {
     let (entity_kind, entity) =
         if kind == "fall" { (EntityKind::Device, "watch") } else { (EntityKind::Dwelling, "w1") };
     let score = EntityScore {
@@ -67,7 +67,7 @@ fn find(street: &mut Street, kind: &str) -> String {
 }
 
 /// A finding whose prompt has reached the resident, and the prompt's reference.
-fn asked(street: &mut Street, kind: &str) -> (String, String) {
+pub(super) fn asked(street: &mut Street, kind: &str) -> (String, String) {
     let id = find(street, kind);
     let reference = street.reference(&id, "r1");
     street.route(0, &["c"]);
@@ -75,7 +75,7 @@ fn asked(street: &mut Street, kind: &str) -> (String, String) {
     (id, reference)
 }
 
-fn whom(street: &Street, id: &str) -> Vec<String> {
+pub(super) fn whom(street: &Street, id: &str) -> Vec<String> {
     street.waiting(id).into_iter().map(|it| format!("{} {}", it.0, it.3)).collect()
 }
 
@@ -184,15 +184,15 @@ fn a_device_answers_by_a_cancel_or_an_attribute_but_not_by_its_state() {
 }
 
 #[test]
-fn movement_ends_the_check_in_of_stillness_only() {
-    for (kind, outcome) in [("inactivity", "moved"), ("fall", "")] {
+fn movement_in_the_home_ends_a_check_in() {
+    for kind in ["inactivity", "fall"] {
         let mut street = site();
         let (id, _) = asked(&mut street, kind);
         street.reads(1, "nothing", "motion", 0.0);
         street.reads(2, "next door", "motion", 1.0);
         assert!(street.alert(&id).is_checking_in());
         street.reads(1, "here", "motion", 1.0);
-        assert_eq!(street.alert(&id).outcome, outcome);
+        assert_eq!(street.alert(&id).outcome, "moved");
     }
 }
 

@@ -104,7 +104,7 @@ fn a_rule_set_that_is_taken_judges_whatever_comes() {
         rules.version = 9;
         [rules.to_text(), toml::to_string(&rules).unwrap()]
     };
-    let examples = [higher(Rules::default()), higher(Rules::suggested())].concat();
+    let examples = [higher(Rules::default()), higher(Rules::bare())].concat();
     Target::new("a rule set at work", rule_set).with_memory(64 << 20).taking(examples).run();
 }
 

@@ -132,6 +132,34 @@ impl Street {
         self.done(&Command::Tick);
     }
 
+    /// So much later in a cluster that keeps running.
+    pub(crate) fn run_minutes(&mut self, minutes: i64) {
+        for _ in 0..minutes {
+            self.wait_s(60);
+        }
+    }
+
+    /// Puts the rules that come with the program into force.
+    pub(crate) fn use_built_in_rules(&mut self) {
+        let push = RulePush::new(&Rules { version: 2, ..Rules::default() }, "test", "");
+        assert_eq!(self.done(&Command::PushRules(Box::new(push))), Reply::Done);
+    }
+
+    /// An event whose id does not matter.
+    pub(crate) fn sends(&mut self, device: &str, kind: &str, value: f64) {
+        self.reads_of(device, &format!("e{}", self.index), kind, value);
+    }
+
+    /// The kind of each case, and how it stands.
+    pub(crate) fn cases(&self) -> Vec<String> {
+        let describe = |it: &Alert| match it.closed_as.as_str() {
+            "" if it.is_checking_in() => format!("{} asks", it.kind),
+            "" => format!("{} open", it.kind),
+            how => format!("{} {how}", it.kind),
+        };
+        self.state.cases().alerts.iter().map(describe).collect()
+    }
+
     /// A reading of the device of a home.
     pub(crate) fn reads(&mut self, home: u32, id: &str, kind: &str, value: f64) {
         self.reads_of(&format!("d{home}"), id, kind, value);

@@ -196,7 +196,7 @@ fn an_upgrade_creates_the_tasks_of_stored_scores_in_steps_and_a_loaded_visit_clo
     }
     visit(&mut street, "needs_help");
     assert!(tasks(&street).is_empty());
-    assert!(TaskRules::shipped().check(false).is_ok());
+    assert!(TaskRules::shipped().check(&cases::tasks::Finding::ALL[..1]).is_ok());
     street.wait_s(1);
     street.done(&Command::AgreeOn(Level::NEWEST));
     assert!((1..300).contains(&tasks(&street).len()));

@@ -1,12 +1,16 @@
 //! Breath and heart only where somebody lies in bed, and who does not come back to it.
 
-use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street, without_tasks};
 use rules::Rules;
 use schema::Condition;
 use state::{Command, Level};
 
 fn street_at(level: Level) -> Street {
-    let mut street = Street::at_level(level, &Rules { devices: Vec::new(), ..Rules::default() }, 1);
+    let mut street = Street::at_level(
+        level,
+        &without_tasks(Rules { devices: Vec::new(), ..Rules::default() }),
+        1,
+    );
     street.device("mat", "", "w0");
     street.device("resp", "", "w0");
     street

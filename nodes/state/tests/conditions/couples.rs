@@ -165,7 +165,7 @@ fn her_return_to_bed_does_not_hide_that_he_stays_out() {
     }
     send(&mut street, &[("her-mat", "bed", 1.0)]);
     street.wait(31 * MINUTE_US);
-    assert_eq!(named(&street, "out_of_bed"), ["r0"]);
+    assert_eq!(street.signs(), ["out_of_bed@his-mat"]);
 }
 
 #[test]

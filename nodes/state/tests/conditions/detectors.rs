@@ -25,7 +25,7 @@ fn a_detector_that_never_reports_its_own_kind_is_a_fault_until_it_does() {
         ("fall", "fall"),
         ("resp", "respiration.alarm"),
     ] {
-        let mut street = home(&Rules::initial(), class);
+        let mut street = home(&Rules::default(), class);
         for hours in [25, 12, 2] {
             send_late(&mut street, hours * HOUR_US, "battery", 90.0, &[]);
         }
@@ -44,7 +44,7 @@ fn a_button_and_a_detector_that_has_reported_once_are_no_faults() {
         ("smoke", "smoke", Level::NEWEST),
         ("smoke", "smoke", Level::V1),
     ] {
-        let mut street = Street::at_level(level, &Rules::initial(), 1);
+        let mut street = Street::at_level(level, &Rules::default(), 1);
         street.device("d", class, "w0");
         send(&mut street, first, 0.0, &[]);
         street.apply(&Command::AgreeOn(Level::NEWEST));
@@ -58,7 +58,7 @@ fn a_button_and_a_detector_that_has_reported_once_are_no_faults() {
 
 #[test]
 fn the_fault_of_an_unread_alarm_names_its_field() {
-    let mut street = home(&Rules::initial(), "smoke");
+    let mut street = home(&Rules::default(), "smoke");
     send(&mut street, "fault.alarm", 1.0, &[(marks::FAULT, "not understood: fire_7")]);
     send(&mut street, "fault.alarm", 0.0, &[]);
     assert!(street.said("device_fault").contains("fire_7"));
@@ -67,7 +67,7 @@ fn the_fault_of_an_unread_alarm_names_its_field() {
 
 #[test]
 fn two_sensors_that_disagree_and_do_not_change_are_no_movement() {
-    let mut street = home(&Rules::initial(), "other");
+    let mut street = home(&Rules::default(), "other");
     for _ in 0..48 {
         for (name, value) in [("occupancy", 0.0), ("presence", 1.0)] {
             send(&mut street, "motion", value, &[BRIDGE, (marks::SENSOR, name)]);
@@ -85,7 +85,7 @@ fn two_sensors_that_disagree_and_do_not_change_are_no_movement() {
 fn a_retained_message_clears_no_alarm_and_hides_neither_its_end_nor_the_next() {
     let live = [BRIDGE, (marks::STATE, marks::CACHED)];
     for next in [0.0, 1.0] {
-        let mut street = home(&Rules::initial(), "smoke");
+        let mut street = home(&Rules::default(), "smoke");
         send(&mut street, "smoke", 1.0, &live);
         send(&mut street, "smoke", 0.0, &RETAINED);
         street.wait(10 * MINUTE_US);
@@ -104,7 +104,7 @@ fn smoke_under_a_test_flag_rings_after_five_minutes_however_it_is_reported() {
     for (attributes, repeats) in
         [(&[STATE, TEST][..], false), (&[BRIDGE, STATE, TEST], false), (&[TEST], true)]
     {
-        let mut street = home(&Rules::initial(), "smoke");
+        let mut street = home(&Rules::default(), "smoke");
         send(&mut street, "smoke", 0.0, &attributes[..attributes.len() - 1]);
         for minute in 0..8 {
             if repeats || minute == 0 {
@@ -119,7 +119,7 @@ fn smoke_under_a_test_flag_rings_after_five_minutes_however_it_is_reported() {
 
 #[test]
 fn a_test_that_ends_and_a_tested_button_ring_never() {
-    let mut street = home(&Rules::initial(), "smoke");
+    let mut street = home(&Rules::default(), "smoke");
     for _ in 0..3 {
         send(&mut street, "smoke", 1.0, &[STATE, TEST]);
         send(&mut street, "sos", 1.0, &[TEST]);
@@ -133,7 +133,7 @@ fn a_test_that_ends_and_a_tested_button_ring_never() {
 #[test]
 fn measured_breathing_keeps_the_bed_occupied_until_it_says_otherwise() {
     for (bed, leaves, cases) in [(true, false, 1), (false, false, 1), (true, true, 0)] {
-        let mut street = home(&Rules::initial(), "resp");
+        let mut street = home(&Rules::default(), "resp");
         if bed {
             send_late(&mut street, 26 * HOUR_US, "bed", 1.0, &[]);
         }
@@ -150,7 +150,7 @@ fn measured_breathing_keeps_the_bed_occupied_until_it_says_otherwise() {
 
 #[test]
 fn a_position_keeps_the_time_of_its_fix() {
-    let mut street = home(&Rules::initial(), "wear");
+    let mut street = home(&Rules::default(), "wear");
     let fixed_us = street.now_us - 7 * DAY_US;
     let time = (marks::POSITION_TIME, &*fixed_us.to_string());
     send(&mut street, "sos", 1.0, &[("latitude", "31.2"), ("longitude", "121.4"), time]);

@@ -39,7 +39,7 @@ pub(super) fn open(street: &Street, kind: &str) -> usize {
 
 #[test]
 fn an_own_alarm_opens_its_case_under_any_rules_and_holds_until_it_is_revoked() {
-    for (rules, (_, alarm)) in [Rules::bare(), Rules::initial()]
+    for (rules, (_, alarm)) in [Rules::bare(), Rules::default()]
         .iter()
         .flat_map(|it| std::iter::repeat(it).zip(Kind::device_alarms()))
     {
@@ -49,6 +49,10 @@ fn an_own_alarm_opens_its_case_under_any_rules_and_holds_until_it_is_revoked() {
             send(&mut street, kind, value, &[]);
         }
         street.wait(HOUR_US);
+        if alarm.case == "battery_low" {
+            assert_eq!((street.count(), street.signs().len()), (0, 1));
+            continue;
+        }
         assert_eq!(street.condition(alarm.case), Some(Condition::Firing), "{alarm:?}");
         send(&mut street, alarm.name, 0.0, &[]);
         assert_eq!(
@@ -64,14 +68,14 @@ fn a_level_stands_if_the_device_reports_only_changes() {
     for (attributes, after, cases) in
         [(&[BRIDGE][..], None, 1), (&[BRIDGE], Some(0.0), 0), (&[], None, 0)]
     {
-        let mut street = home(&Rules::initial(), "gas");
+        let mut street = home(&Rules::default(), "gas");
         for value in [6.0].into_iter().chain(after) {
             send(&mut street, "gas", value, attributes);
         }
         street.wait(2 * MINUTE_US);
         assert_eq!(open(&street, "gas_leak"), cases, "{attributes:?} {after:?}");
     }
-    let mut street = home(&Rules::initial(), "gas");
+    let mut street = home(&Rules::default(), "gas");
     send(&mut street, "gas", 15.0, &[]);
     street.wait(MINUTE_US);
     assert_eq!(open(&street, "gas_leak"), 1);
@@ -82,7 +86,7 @@ fn a_cached_alarm_reopens_nothing_but_becomes_a_repair_and_a_new_one_reopens() {
     for (kind, value, case) in
         [("smoke", 1.0, "smoke"), ("gas.alarm", 1.0, "gas_leak"), ("gas", 25.0, "gas_leak")]
     {
-        let mut street = home(&Rules::initial(), "other");
+        let mut street = home(&Rules::default(), "other");
         send(&mut street, kind, value, &[BRIDGE]);
         street.close(case);
         for _ in 0..5 {
@@ -103,7 +107,7 @@ fn a_cached_alarm_reopens_nothing_but_becomes_a_repair_and_a_new_one_reopens() {
 
 #[test]
 fn a_self_test_opens_no_case_and_its_cached_flag_hides_no_fire() {
-    let mut street = home(&Rules::initial(), "smoke");
+    let mut street = home(&Rules::default(), "smoke");
     for (value, attributes) in [
         (0.0, &[BRIDGE][..]),
         (1.0, &[BRIDGE, TEST]),
@@ -121,14 +125,14 @@ fn a_self_test_opens_no_case_and_its_cached_flag_hides_no_fire() {
 
 #[test]
 fn a_cached_test_flag_explains_one_alarm_also_when_that_is_retained() {
-    let mut street = home(&Rules::initial(), "smoke");
+    let mut street = home(&Rules::default(), "smoke");
     for value in [1.0, 0.0, 1.0] {
         assert_eq!(street.count(), 0);
         send(&mut street, "smoke", value, &[BRIDGE, TEST]);
     }
     assert_eq!(open(&street, "smoke"), 1);
 
-    let mut street = home(&Rules::initial(), "smoke");
+    let mut street = home(&Rules::default(), "smoke");
     send(&mut street, "smoke", 0.0, &[BRIDGE]);
     send(&mut street, "smoke", 1.0, &[BRIDGE, TEST]);
     street.wait(4 * MINUTE_US);
@@ -151,7 +155,7 @@ fn a_cached_test_flag_explains_one_alarm_also_when_that_is_retained() {
 fn an_alarm_that_begins_under_a_test_flag_opens_a_case_if_it_lasts() {
     for (kind, value, case) in [("smoke", 1.0, "smoke"), ("gas", 25.0, "gas_leak")] {
         for ends in [false, true] {
-            let mut street = home(&Rules::initial(), "other");
+            let mut street = home(&Rules::default(), "other");
             for value in [0.0, value].into_iter().chain(ends.then_some(0.0)) {
                 send(&mut street, kind, value, &[BRIDGE, TEST]);
             }
@@ -168,7 +172,7 @@ fn an_alarm_that_begins_under_a_test_flag_opens_a_case_if_it_lasts() {
 #[test]
 fn a_first_report_with_a_test_flag_opens_a_case_unless_it_ends_in_five_minutes() {
     for ends in [false, true] {
-        let mut street = home(&Rules::initial(), "other");
+        let mut street = home(&Rules::default(), "other");
         send(&mut street, "gas.alarm", 1.0, &[BRIDGE, TEST]);
         street.wait(4 * MINUTE_US);
         assert_eq!(street.count(), 0);
@@ -182,7 +186,7 @@ fn a_first_report_with_a_test_flag_opens_a_case_unless_it_ends_in_five_minutes()
 
 #[test]
 fn two_sensors_of_a_device_neither_hide_nor_clear_each_other() {
-    let mut street = home(&Rules::initial(), "other");
+    let mut street = home(&Rules::default(), "other");
     let sensor = |name| [BRIDGE, (marks::STATE, marks::CACHED), (marks::SENSOR, name)];
     send(&mut street, "gas.alarm", 1.0, &sensor("kitchen"));
     send(&mut street, "gas.alarm", 0.0, &sensor("hall"));
@@ -212,7 +216,7 @@ fn the_newest_state_by_the_devices_clock_decides_the_condition() {
             (&[(0, 0.0), (8 * HOUR_US, 1.0)], Condition::Firing),
             (&[(8 * HOUR_US, 1.0), (7 * HOUR_US, 0.0), (MINUTE_US, 1.0)], Condition::Firing),
         ] {
-            let mut street = home(&Rules::initial(), "other");
+            let mut street = home(&Rules::default(), "other");
             for (late_us, value) in reports {
                 send_late(&mut street, *late_us, kind, *value, &[STATE]);
             }
@@ -237,11 +241,13 @@ fn every_device_that_can_raise_danger_is_watched_for_battery_and_silence() {
         "紧急按钮",
         "light",
     ] {
-        let mut street = home(&Rules::initial(), class);
+        let mut street = home(&Rules::default(), class);
         send(&mut street, "battery", 2.0, &[]);
         street.wait(3 * DAY_US + HOUR_US);
+        // A watch runs low before every charge.
+        assert_eq!(street.signs().len(), usize::from(class == "wear"), "{class}");
         assert_eq!(
-            [open(&street, "battery_low"), open(&street, "device_offline")],
+            [open(&street, "battery_low") + street.signs().len(), open(&street, "device_offline")],
             [usize::from(class != "light"); 2],
             "{class}"
         );
@@ -250,7 +256,7 @@ fn every_device_that_can_raise_danger_is_watched_for_battery_and_silence() {
 
 #[test]
 fn a_position_lasts_as_long_as_its_case() {
-    let mut street = home(&Rules::initial(), "wear");
+    let mut street = home(&Rules::default(), "wear");
     let latitudes = |street: &Street| {
         street.state.desk().positions.values().map(|it| it.latitude).collect::<Vec<_>>()
     };
@@ -266,7 +272,7 @@ fn a_position_lasts_as_long_as_its_case() {
 
 #[test]
 fn a_stuck_pulse_is_a_fault_until_it_changes() {
-    let mut street = home(&Rules::initial(), "wear");
+    let mut street = home(&Rules::default(), "wear");
     for _ in 0..160 {
         send(&mut street, "heart_rate", 72.0, &[]);
         street.wait(5 * MINUTE_US);
@@ -278,7 +284,7 @@ fn a_stuck_pulse_is_a_fault_until_it_changes() {
 
 #[test]
 fn nothing_of_this_happens_before_all_nodes_know_it() {
-    let mut street = Street::at_level(Level::ATTRIBUTION, &Rules::default(), 1);
+    let mut street = Street::at_level(Level::ATTRIBUTION, &state::released_rule_sets()[0], 1);
     send(&mut street, "gas.alarm", 1.0, &[]);
     send(&mut street, "gas", 15.0, &[BRIDGE]);
     street.wait(HOUR_US);
@@ -287,7 +293,7 @@ fn nothing_of_this_happens_before_all_nodes_know_it() {
 
 #[test]
 fn unknown_device_ids_are_bounded_and_their_alarms_still_open_cases() {
-    let mut street = home(&Rules::initial(), "other");
+    let mut street = home(&Rules::default(), "other");
     let ids: Vec<_> = (0..state::UNKNOWN_DEVICES_MAX + 5_000).map(|it| format!("x{it}")).collect();
     for part in ids.chunks(5_000) {
         let events = part.iter().map(|id| street.event(id, "light", 1.0, street.now_us)).collect();

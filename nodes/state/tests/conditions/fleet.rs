@@ -1,6 +1,6 @@
 //! Devices: heartbeats that are missing, batteries, and outages that explain many at once.
 
-use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{HOUR_US, MINUTE_US, SECOND_US, Street, without_tasks};
 use rules::{DeviceClass, Outage, Rules};
 use schema::Condition;
 use state::{Command, State};
@@ -223,6 +223,8 @@ fn a_cluster_that_was_away_waits_before_it_misses_anybody() {
 #[test]
 fn a_battery_has_two_thresholds_and_is_good_only_well_above() {
     let mut street = doors(1);
+    street.push(&without_tasks(Rules { version: 2, ..rules() }));
+    street.device("d0", "smoke", "w0");
     for (percent, alerts, condition) in [
         (21.0, 0, None),
         (20.0, 1, Some(Condition::Firing)),

@@ -1,4 +1,4 @@
-//! The suggested set over a simulated district: what it finds of the truth, and what it tells for nothing.
+//! The built-in set over a simulated district: what it finds of the truth, and what it tells for nothing.
 
 use rules::{Found, Rules, Trial};
 use schema::table::Cell;
@@ -92,28 +92,21 @@ fn carbon_monoxide_and_people_who_wander_are_found() {
     };
     let district = District::generate(&plan).unwrap();
     let truth = truth(&district);
-    let [suggested, built_in] =
-        [Rules::suggested(), Rules::default()].map(|rules| found(&rules, &district));
+    let mut fixed = Rules::default();
+    fixed.outings[0].habit_times = None;
+    fixed.wandering.iter_mut().for_each(|it| (it.habit_times, it.known_days) = (0.0, 0));
+    let found = [fixed, Rules::default()].map(|rules| found(&rules, &district));
     let home_days = f64::from(district.counts().2) * f64::from(DAYS);
-    let mut lines = Vec::new();
-    for (kind, cause, alerts) in [
-        ("co", "", &["carbon_monoxide"][..]),
-        ("wandering", "left_at_night", &["gone_at_night"]),
-        ("wandering", "in_and_out", &["wandering"]),
-        ("inactivity", "", &["inactivity"]),
+    // Fixed limits find nearly all, and a home's own nights spare prompts.
+    for (kind, cause, alert, wrong_a_day) in [
+        ("co", "", "carbon_monoxide", 0.01),
+        ("wandering", "left_at_night", "gone_at_night", 0.03),
+        ("wandering", "in_and_out", "wandering", 0.01),
     ] {
-        let all =
-            [&suggested, &built_in].map(|found| measure(&truth, (kind, cause), found, alerts));
-        println!("{kind} {cause}: happened, found, false in {home_days} home-days: {all:?}");
-        lines.push(all);
+        let all = found.each_ref().map(|found| measure(&truth, (kind, cause), found, &[alert]));
+        println!("{alert}: happened, found and false in {home_days} days of homes: {all:?}");
+        let [(happened, seen, wrong), (_, seen_by_habit, wrong_by_habit)] = all;
+        assert!(happened >= 3 && seen + 1 >= happened && seen_by_habit > 0, "{alert}");
+        assert!(wrong_by_habit <= wrong && wrong as f64 <= wrong_a_day * home_days, "{alert}");
     }
-    let [co, gone, restless, _] = lines[..] else { panic!("four kinds") };
-    // Who goes out at night for half an hour and comes back is told of, too.
-    for ((happened, seen, wrong), per_day) in [(co[0], 0.01), (gone[0], 0.03), (restless[0], 0.01)]
-    {
-        assert!(happened >= 3 && seen + 1 >= happened, "{seen} of {happened}");
-        assert!(wrong as f64 <= per_day * home_days, "{wrong} in {home_days} days of homes");
-    }
-    // A meal over charcoal is no leak: the standard's times tell them apart.
-    assert!(co[0].2 < co[1].2, "{co:?}");
 }

@@ -1,6 +1,6 @@
 //! Whether devices are sound: batteries that fall, tampering, age, and those that are taken away.
 
-use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street};
+use super::street::{DAY_US, HOUR_US, MINUTE_US, SECOND_US, Street, without_tasks};
 use rules::{DeviceClass, Grade, Rules};
 use schema::table::{Cell, encode_row};
 use schema::{Condition, Severity};
@@ -25,7 +25,7 @@ fn rules() -> Rules {
 }
 
 fn street(homes: usize) -> Street {
-    Street::new(&rules(), homes)
+    Street::new(&without_tasks(rules()), homes)
 }
 
 /// A device that was installed so long ago, with what the register says of its health.
@@ -69,7 +69,7 @@ fn a_battery_that_falls_fast_is_told_while_days_are_left() {
     // 41 % at 3 a day: under a fortnight.
     street.now("fast", "battery", 41.0);
     let alert = &street.alerts("battery_low")[0];
-    assert_eq!((alert.dwelling_id.as_str(), alert.severity), ("w0", Severity::Minor));
+    assert_eq!((alert.dwelling_id.as_str(), alert.severity), ("w0", Severity::Major));
     let said = street.said("battery_low");
     assert!(said.contains("41 %") && said.contains("13 days"), "{said}");
     // A day of a little less changes nothing, a new battery does, and what fell before is forgotten.

@@ -125,10 +125,10 @@ fn a_door_that_is_not_opened_is_told_twice() {
     street.now("pir", "motion", 1.0);
     assert_eq!(street.count(), 0);
     street.wait(2 * SECOND_US);
-    assert_eq!(street.alerts("door_not_opened")[0].severity, Severity::Minor);
+    assert_eq!((street.count(), street.signs()), (0, vec!["door_not_opened".to_owned()]));
     street.wait(DAY_US);
     let alerts = street.alerts("door_not_opened");
-    assert_eq!((alerts.len(), alerts[0].severity), (1, Severity::Major), "one case, worse now");
+    assert_eq!((alerts.len(), alerts[0].severity), (1, Severity::Major));
     street.now("front", "door", 1.0);
     assert_eq!(street.condition("door_not_opened"), Some(Condition::Cleared));
 }

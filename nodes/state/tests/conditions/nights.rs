@@ -73,9 +73,9 @@ fn a_longer_time_out_of_bed_than_in_95_of_100_nights_is_told() {
     }
     assert_eq!(street.count(), 0);
     day(&mut street, 15.0, 20);
-    assert_eq!(street.count(), 0, "a quarter of an hour more at least");
+    assert!(street.signs().is_empty(), "a quarter of an hour more at least");
     day(&mut street, 15.0, 28);
-    assert_eq!(street.alerts("long_out_of_bed").len(), 1);
+    assert_eq!(street.signs(), ["long_out_of_bed@mat"]);
 }
 
 #[test]

@@ -11,6 +11,8 @@ fn rules() -> Rules {
     let outing = OutingRule {
         alert: GONE.to_owned(),
         away_s: 1_800,
+        ring_s: None,
+        habit_times: None,
         when: When::Night,
         severity: Severity::Major,
         level: 1,

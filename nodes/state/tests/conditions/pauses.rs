@@ -12,7 +12,7 @@ use std::ops::Range;
 
 /// Homes with a sensor d0, d1... that sends no heartbeats, at 10 o'clock after four ordinary days.
 fn street(homes: usize) -> Street {
-    let mut street = Street::new(&Rules::suggested(), homes);
+    let mut street = Street::new(&Rules::default(), homes);
     for home in 0..homes {
         street.device(&format!("d{home}"), "", &format!("w{home}"));
     }

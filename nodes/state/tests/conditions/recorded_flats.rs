@@ -1,5 +1,4 @@
-//! Recordings of real flats, and what a rule set finds in them. The bench `recall` reads them too.
-#![allow(clippy::unwrap_used, reason = "mappings and tables come with the program")]
+//! Recordings of real flats, and what a rule set finds in them.
 
 #[path = "../../../connectors/formats/src/real_data.rs"]
 mod real_data;

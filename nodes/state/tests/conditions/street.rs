@@ -1,9 +1,10 @@
 //! A street by hand: homes, devices, and a log whose clock the test turns.
 
 use cases::Alert;
+use cases::tasks::Task;
 use rules::{RulePush, Rules};
 use schema::table::encode_row;
-use schema::{At, Condition, Event, civil};
+use schema::{At, Condition, Event, Severity, civil};
 use state::{Command, Level, Reply, State};
 use std::collections::BTreeMap;
 
@@ -15,6 +16,13 @@ pub(crate) const HOUR_US: i64 = 60 * MINUTE_US;
 pub(crate) const DAY_US: i64 = 24 * HOUR_US;
 /// A running cluster ticks at least this often here.
 const TICK_US: i64 = 10 * SECOND_US;
+
+/// These rules, with a case for time out of bed and for a weak battery, so that a test can follow their condition.
+pub(crate) fn without_tasks(mut rules: Rules) -> Rules {
+    rules.bed_exit.iter_mut().for_each(|it| it.severity = Severity::Major);
+    rules.device_alerts.battery_low.severity = Severity::Major;
+    rules
+}
 
 pub(crate) struct Street {
     pub(crate) state: State,
@@ -136,6 +144,13 @@ impl Street {
     /// Alerts of a kind, in the order in which they were raised.
     pub(crate) fn alerts(&self, kind: &str) -> Vec<Alert> {
         self.state.cases().alerts.iter().filter(|alert| alert.kind == kind).cloned().collect()
+    }
+
+    /// The signs of the open tasks, with their devices.
+    pub(crate) fn signs(&self) -> Vec<String> {
+        let rows = self.state.rows();
+        let tasks = rows.keys("task").filter_map(|id| Task::get(rows, id)).filter(Task::is_open);
+        tasks.flat_map(|it| it.reasons).map(|it| it.0).collect()
     }
 
     /// How many alerts there are in all.

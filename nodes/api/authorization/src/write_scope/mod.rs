@@ -139,6 +139,7 @@ impl<'a> Scope<'a> {
             | Command::CheckState { .. }
             | Command::ReportState { .. }
             | Command::PushModel(_)
+            | Command::PushDetector(..)
             | Command::ReportModel(_)
             | Command::ReportMeasuredModel(..)
             | Command::StepModel(_)

@@ -31,6 +31,20 @@ pub(crate) fn title(state: &State, task: Task) -> TaskTitle {
     TaskTitle { task_id: task.task_id, title, title_zh }
 }
 
+/// What a rule has found, with its device and how often.
+fn sign(name: &str, count: f64) -> Phrase {
+    let (kind, device) = state::tasks::sign_parts(name);
+    let kinds = schema::dictionary::column("alert", "kind");
+    let code = kinds.and_then(|it| it.codes.iter().find(|it| it.value == kind)).map(|it| &it.words);
+    let device = device.map_or_default(|it| format!(" ({it})"));
+    let times = if count > 1.0 { format!(" × {count}") } else { String::new() };
+    Phrase {
+        zh: format!("{}{device}{times}", code.map_or(kind, |it| &it.zh)),
+        en: format!("{}{device}{times}", code.map_or(kind, |it| &it.en)),
+        is_complete: true,
+    }
+}
+
 /// The reasons that the caller's class shows, and whether the model reads anything above it.
 fn reasons(
     api: &PeopleApi,
@@ -38,6 +52,12 @@ fn reasons(
     task: &Task,
     rule: &TaskRule,
 ) -> Option<(Vec<Phrase>, bool)> {
+    if rule.takes(Finding::MinorSign) {
+        return Some((
+            task.reasons.iter().map(|(name, count, _)| sign(name, *count)).collect(),
+            false,
+        ));
+    }
     let (models, class) = (&api.serving.models, current().class);
     let model = models.in_memory(&task.model, &task.version)?;
     let view = model.view()?;

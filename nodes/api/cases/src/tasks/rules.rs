@@ -53,7 +53,7 @@ pub(super) async fn set(api: &PeopleApi, text: &str) -> Result<TaskRuleSet, Stat
         toml::from_str(&text).map_err(|error| error.to_string())
     };
     let rules: TaskRules = parsed.map_err(Status::invalid_argument)?;
-    rules.check(true).map_err(authorization::status::from_refusal)?;
+    rules.check(&cases::tasks::Finding::ALL).map_err(authorization::status::from_refusal)?;
     for rule in &rules.rules {
         if let Some(fault) = fault(api, &api.replica.machine().read(), rule) {
             return Err(Status::invalid_argument(format!("task rule {}: {fault}", rule.kind)));

@@ -178,7 +178,20 @@ pub(crate) async fn register(
         view: manifest.view.clone(),
         features: manifest.features.clone(),
         author,
+        detector: manifest
+            .alert
+            .as_ref()
+            .filter(|it| it.ask_score.is_some() || it.replaces_rules)
+            .map(|it| scores::Detector {
+                kind: it.kind.clone(),
+                ring_score: it.min_score,
+                replaces_rules: it.replaces_rules,
+            }),
     };
+    if record.detector.is_some() {
+        let known = inference.replica.until_level(|it| it >= state::Level::V2).await;
+        known.map_err(|error| from_raft(&error))?;
+    }
     check_space(inference, &record)?;
     let estimate = estimate_view(inference, new_view.as_deref(), &record.author).await?;
     // Nothing above reads the model or its tables: the child does that first.
@@ -203,8 +216,12 @@ pub(crate) async fn register(
         // The model is bound to it when it is pushed.
         propose(inference, &push_command(inference, text, record.author.clone()).await?).await?;
     }
-    propose(inference, &Command::PushModel(Box::new(ModelPush { record: record.clone(), gates })))
-        .await?;
+    let push = Box::new(ModelPush { record: record.clone(), gates });
+    let command = match record.detector.clone() {
+        Some(detector) => Command::PushDetector(push, detector),
+        None => Command::PushModel(push),
+    };
+    propose(inference, &command).await?;
     validated(inference, &name, &version, None).await?;
     let pushed = describe(inference, &name, &version, Detail::Line)
         .ok_or_else(|| Status::unavailable("registered; this node is still catching up"))?;

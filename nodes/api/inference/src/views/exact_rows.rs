@@ -17,7 +17,8 @@ macro_rules! shipped_views {
 }
 
 /// These models were fitted with the limit, and their packages cannot change.
-const FITTED_WITH_LIMIT: &[&str] = shipped_views!(activity activity_2 fall_risk fall_risk_4 home_hazard_2 satisfaction satisfaction_2);
+const FITTED_WITH_LIMIT: &[&str] =
+    shipped_views!(activity activity_2 fall_risk fall_risk_4 satisfaction satisfaction_2);
 
 pub(crate) async fn push_command(
     inference: &Inference,

@@ -1,7 +1,7 @@
 //! Answers to a check-in, in time or late, and movement.
 
 use super::stages::{self, LINE};
-use super::{CheckInResult, REMEMBERED_US, RESIDENT, Uncertain};
+use super::{CheckInResult, REMEMBERED_US, RESIDENT};
 use crate::{Alert, MACHINE, Raise, Writer};
 use schema::calendar::MINUTE_US;
 use schema::{At, Refusal, Severity, words};
@@ -9,8 +9,6 @@ use serde::{Deserialize, Serialize};
 
 /// Providers report a key press more than once. After this time a call for help is a new one.
 const SAME_CALL_US: i64 = 2 * MINUTE_US;
-/// How far a sensor's clock may be behind.
-const CLOCK_SKEW_US: i64 = 5 * MINUTE_US;
 
 /// In the history of the case that a late answer has made ring, before the id of the case that asked.
 pub const LATE_HELP: &str = "help was asked for at the check-in of";
@@ -57,7 +55,7 @@ pub fn answer(
     }
     if alert.is_checking_in() {
         match by.answer {
-            Answer::Well => stages::close_as_well(cases, at, &mut alert, by.result(), Some(by)),
+            Answer::Well => stages::close_check_in(cases, at, &mut alert, by.result(), Some(by)),
             Answer::Help => stages::ring(cases, at, &mut alert, by.result(), Some(by)),
         }
         cases.keep_alert(alert);
@@ -85,33 +83,6 @@ pub fn answer(
         crate::new_alarm::note_new_alarm(cases, at, &ringing, "help", cases.clock_us);
     }
     Ok(())
-}
-
-/// Somebody has moved at `at_us`, which ends a check-in about stillness.
-pub fn moved(cases: &mut Writer<'_>, at: At, alert_id: &str, device: &str, at_us: i64) {
-    let (Some(check_in), Some(alert)) =
-        (cases.casework.check_ins.get(alert_id), cases.alerts.get(alert_id))
-    else {
-        return;
-    };
-    // A housemate's movement says nothing about a finding that concerns one person.
-    let is_theirs =
-        !alert.is_of_one() || alert.devices.iter().chain(&check_in.devices).any(|it| it == device);
-    let is_awaited = alert.is_checking_in() || check_in.again_us > 0;
-    if check_in.finding != Uncertain::Stillness
-        || !is_theirs
-        || !is_awaited
-        || at_us < check_in.asked_us - CLOCK_SKEW_US
-    {
-        return;
-    }
-    let mut alert = alert.clone();
-    if alert.is_checking_in() {
-        stages::close_as_well(cases, at, &mut alert, CheckInResult::Moved, None);
-        cases.keep_alert(alert);
-    } else if let Some(check_in) = cases.casework.check_ins.get_mut(alert_id) {
-        check_in.again_us = 0;
-    }
 }
 
 /// A certain alarm has come from the same place, so the case waits no longer.

@@ -2,12 +2,16 @@
 //! family, and only then does the case ring. Meanwhile the case is `new`, and the turn is with level 0.
 
 mod answers;
+mod movement;
 mod policy;
+mod prompts;
 mod stages;
 
-pub use answers::{Answer, Answered, LATE_HELP, answer, moved, overtake_check_in};
+pub use answers::{Answer, Answered, LATE_HELP, answer, overtake_check_in};
+pub use movement::{Movement, came_home, moved};
 pub(crate) use policy::text_only;
 pub use policy::{CallLimit, CheckInPolicy, Consent, Waits};
+pub(crate) use prompts::prompt;
 pub(crate) use stages::{
     advance_check_in, begin_check_in, devices_to_ask, prompt_taken, ring, settle_check_in,
     uncertain,
@@ -18,7 +22,7 @@ use imbl::{OrdMap, OrdSet, Vector};
 use registers::Rows;
 use schema::calendar::DAY_US;
 use schema::table::Cell;
-use schema::{Refusal, civil, words};
+use schema::{RESIDENT_ONLY, Refusal, civil, words};
 use serde::{Deserialize, Serialize};
 
 /// What a notice says that asks.
@@ -27,10 +31,14 @@ pub const PROMPT: &str = "check_in";
 pub const RESIDENT: &str = "resident";
 /// For so long a check-in is remembered, and can be answered.
 pub const REMEMBERED_US: i64 = DAY_US;
+/// How a case is closed that was only to ask, if no prompt has reached anybody.
+pub const WITHDRAWN: &str = "withdrawn";
+/// Postponed prompts that one log entry sends.
+const POSTPONED_AT_ONCE: usize = 256;
 /// Calls that are remembered for the limits. No more are placed.
 const CALLS_MAX: usize = 200_000;
 
-words! { Uncertain { Fall "fall", Stillness "stillness" } }
+words! { Uncertain { Fall "fall", Stillness "stillness", Whereabouts "whereabouts" } }
 
 words! { CheckInResult {
     Well "well", Help "help", Moved "moved", Unanswered "unanswered", Unreachable "unreachable",
@@ -41,7 +49,7 @@ words! { CheckInResult {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckIn {
     pub finding: Uncertain,
-    /// The level that the finding wants notified once the case rings.
+    /// The level that the finding wants notified once the case rings, or [`RESIDENT_ONLY`].
     level: u32,
     pub asked_us: i64,
     /// The case rings then at the latest.
@@ -62,6 +70,9 @@ pub struct CheckIn {
     again_us: i64,
     /// The span of samples, on the device's clock, that is still to be kept.
     pub samples_us: Option<(i64, i64)>,
+    /// The devices whose next report may still be of the fall itself.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    witnesses: Vec<String>,
 }
 
 /// The check-ins of the last day, and the calls that count against the limits.
@@ -73,11 +84,26 @@ pub struct CheckIns {
     timers: OrdSet<(i64, String)>,
     /// The time of each call and a keyed hash of its number, the oldest first.
     calls: Vector<(i64, String)>,
+    /// By dwelling: the findings whose prompts wait for the end of the quiet hours.
+    #[serde(default, skip_serializing_if = "OrdMap::is_empty")]
+    postponed: OrdMap<String, Raise>,
 }
 
 impl CheckIns {
     pub fn is_empty(&self) -> bool {
-        self.by_case.is_empty()
+        self.by_case.is_empty() && self.postponed.is_empty()
+    }
+
+    /// A finding that opens a case in any event has joined one that was only to ask.
+    pub fn confirm(&mut self, alert_id: &str, level: u32) {
+        if let Some(check_in) = self.get_mut(alert_id).filter(|it| it.level == RESIDENT_ONLY) {
+            check_in.level = level;
+        }
+    }
+
+    /// Drops the postponed prompt of a home in which somebody has moved.
+    pub fn cancel_postponed(&mut self, dwelling: &str) {
+        self.postponed.remove(dwelling);
     }
 
     pub fn get(&self, alert_id: &str) -> Option<&CheckIn> {
@@ -128,6 +154,8 @@ impl CheckIns {
 
     /// Drops what names an erased person. A case that is still open then rings at its deadline.
     pub(crate) fn erase(&mut self, key: &str, is_theirs: impl Fn(&str) -> bool) {
+        self.postponed =
+            self.postponed.clone().into_iter().filter(|it| it.1.resident != key).collect();
         for (id, mut check_in) in self.by_case.clone() {
             if is_theirs(&id) || check_in.places.iter().any(|place| place == key) {
                 self.remove(&id);
@@ -183,7 +211,7 @@ pub fn release_call(cases: &mut Writer<'_>, number: &str) {
 }
 
 /// Forgets old check-ins and calls. Returns the findings of homes that have stayed still since "I am well": a
-/// model reports a silence only once.
+/// model reports a silence only once. Also returns those that have waited for the end of the quiet hours.
 pub fn expire_check_ins(cases: &mut Writer<'_>, now_us: i64) -> Vec<Raise> {
     let longest_us = i64::from(policy::LIMIT_WITHIN_S_MAX) * 1_000_000;
     let calls = &mut cases.casework.check_ins.calls;
@@ -191,6 +219,13 @@ pub fn expire_check_ins(cases: &mut Writer<'_>, now_us: i64) -> Vec<Raise> {
         calls.pop_front();
     }
     let mut again = Vec::new();
+    if !cases.casework.check_ins.postponed.is_empty()
+        && !stages::is_quiet(cases, Uncertain::Stillness)
+    {
+        let postponed = &mut cases.casework.check_ins.postponed;
+        let homes: Vec<String> = postponed.keys().take(POSTPONED_AT_ONCE).cloned().collect();
+        again.extend(homes.iter().filter_map(|home| postponed.remove(home)));
+    }
     while cases.casework.check_ins.timers.get_min().is_some_and(|(at_us, _)| *at_us <= now_us) {
         let check_ins = &mut cases.casework.check_ins;
         let Some((at_us, id)) = check_ins.timers.remove_min() else { break };

@@ -29,7 +29,7 @@ pub struct Waits {
     /// 0 leaves a stage out.
     pub resident_s: u32,
     pub family_s: u32,
-    /// From and until when nobody is asked, so that the case rings at once.
+    /// From and until when nobody is asked.
     #[serde(default)]
     pub quiet: Option<[Minute; 2]>,
 }
@@ -42,7 +42,7 @@ pub struct CallLimit {
     pub within_s: u32,
 }
 
-/// By default nobody is asked.
+/// Without `fall` and `stillness`, nobody is asked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CheckInPolicy {
@@ -75,6 +75,12 @@ impl Default for CheckInPolicy {
 }
 
 impl CheckInPolicy {
+    /// That of a new cluster: whoever has agreed is asked, through the channels that there are.
+    pub fn initial() -> Self {
+        let waits = |resident_s, family_s| Some(Waits { resident_s, family_s, quiet: None });
+        Self { fall: waits(50, 30), stillness: waits(900, 840), ..Self::default() }
+    }
+
     pub fn is_default(&self) -> bool {
         *self == Self::default()
     }
@@ -82,7 +88,7 @@ impl CheckInPolicy {
     pub(super) fn waits(&self, finding: Uncertain) -> Option<&Waits> {
         match finding {
             Uncertain::Fall => self.fall.as_ref(),
-            Uncertain::Stillness => self.stillness.as_ref(),
+            Uncertain::Stillness | Uncertain::Whereabouts => self.stillness.as_ref(),
         }
     }
 

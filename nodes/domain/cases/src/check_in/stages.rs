@@ -1,13 +1,13 @@
 //! Who is asked, when the next stage begins, and how a check-in ends.
 
-use super::{Answered, CheckIn, CheckInResult, Consent, PROMPT, RESIDENT, Uncertain};
+use super::{Answered, CheckIn, CheckInResult, Consent, PROMPT, RESIDENT, Uncertain, WITHDRAWN};
 use crate::duty::{Duty, Person};
 use crate::notices::Telling;
 use crate::receipts::{Receipt, ReceiptStatus};
 use crate::rows::{text, time};
 use crate::{Actor, Alert, Hazard, MACHINE, Notice, RULES, Transition, Work, Writer};
 use schema::table::Cell;
-use schema::{At, Severity, civil};
+use schema::{At, RESIDENT_ONLY, Severity, civil};
 
 /// What begins each line of a check-in in the history.
 pub(super) const LINE: &str = "check-in: ";
@@ -17,17 +17,34 @@ const ASKED_MAX: usize = 4;
 const FALL_TAKEN_WITHIN_S: u32 = 15;
 const STILLNESS_TAKEN_WITHIN_S: u32 = 60;
 
-/// What is critical never waits, nor does a fall that a device has reported itself.
-pub(crate) fn uncertain(cases: &Writer<'_>, hazard: Hazard<'_>, model: &str) -> Option<Uncertain> {
+/// What is critical never waits, nor does a fall or stillness that a device has reported itself.
+pub(crate) fn uncertain(
+    cases: &Writer<'_>,
+    hazard: Hazard<'_>,
+    model: &str,
+    devices: &[String],
+) -> Option<Uncertain> {
+    let is_other_danger = hazard.kind != "inactivity" && crate::triage::is_danger(hazard.kind);
     if hazard.severity == Severity::Critical {
         None
     } else if hazard.kind == "fall" {
         (model != RULES).then_some(Uncertain::Fall)
+    } else if cases.watchers.asks_whereabouts(hazard.kind) && !is_other_danger {
+        Some(Uncertain::Whereabouts)
     } else {
-        let is_other_danger = hazard.kind != "inactivity" && crate::triage::is_danger(hazard.kind);
-        (cases.watchers.is_stillness(hazard.kind) && !is_other_danger)
+        let is_reported =
+            model == RULES && !devices.is_empty() && !cases.old_rules.has_simple_check_ins;
+        (cases.watchers.is_stillness(hazard.kind) && !is_other_danger && !is_reported)
             .then_some(Uncertain::Stillness)
     }
+}
+
+/// Somebody who uses the front door at night is awake.
+pub(super) fn is_quiet(cases: &Writer<'_>, finding: Uncertain) -> bool {
+    let linkage = &cases.casework.linkage;
+    let quiet = linkage.check_in.waits(finding).and_then(|it| it.quiet);
+    finding != Uncertain::Whereabouts
+        && quiet.is_some_and(|span| linkage.is_between(span, cases.clock_us))
 }
 
 /// Begins the check-in of a case of which nobody has been notified. False if it is certain, or nobody may be asked.
@@ -37,12 +54,13 @@ pub(crate) fn begin_check_in(
     alert: &mut Alert,
     level: u32,
 ) -> bool {
-    let Some(finding) = uncertain(cases, Hazard::of(alert), &alert.model) else { return false };
+    let Some(finding) = uncertain(cases, Hazard::of(alert), &alert.model, &alert.devices) else {
+        return false;
+    };
     let linkage = std::sync::Arc::clone(&cases.casework.linkage);
     let Some(waits) = linkage.check_in.waits(finding) else { return false };
-    let is_quiet = waits.quiet.is_some_and(|span| linkage.is_between(span, cases.clock_us));
     let residents = residents_to_ask(cases, alert, finding);
-    if is_quiet || residents.is_empty() || !alert.suppressed_by.is_empty() {
+    if is_quiet(cases, finding) || residents.is_empty() || !alert.suppressed_by.is_empty() {
         return false;
     }
     let mut devices: Vec<String> =
@@ -50,6 +68,7 @@ pub(crate) fn begin_check_in(
     devices.sort();
     devices.dedup();
     let until_us = after_s(cases, waits.resident_s + waits.family_s);
+    let has_witnesses = finding == Uncertain::Fall && !cases.old_rules.has_simple_check_ins;
     let check_in = CheckIn {
         finding,
         level,
@@ -65,6 +84,11 @@ pub(crate) fn begin_check_in(
         late_answer: None,
         again_us: 0,
         samples_us: None,
+        witnesses: if has_witnesses {
+            super::movement::witnesses(cases, alert)
+        } else {
+            Vec::new()
+        },
     };
     cases.casework.check_ins.add(&alert.alert_id, check_in);
     alert.turn = 0;
@@ -81,10 +105,14 @@ fn after_s(cases: &Writer<'_>, seconds: u32) -> i64 {
 }
 
 /// Those who are at home and consent. Only the wearer can answer for a fall.
-fn residents_to_ask(cases: &Writer<'_>, alert: &Alert, finding: Uncertain) -> Vec<String> {
+pub(super) fn residents_to_ask(
+    cases: &Writer<'_>,
+    alert: &Alert,
+    finding: Uncertain,
+) -> Vec<String> {
     let mut residents = match finding {
         Uncertain::Fall => vec![alert.resident_key.as_str()],
-        Uncertain::Stillness => cases.residents_of_case(alert),
+        Uncertain::Stillness | Uncertain::Whereabouts => cases.residents_of_case(alert),
     };
     let is_presumed = cases.casework.linkage.check_in.consent == Consent::Presumed;
     residents.retain(|key| {
@@ -120,7 +148,7 @@ fn ask(cases: &mut Writer<'_>, at: At, alert: &mut Alert, people: &[Person], lev
     let Some(check_in) = cases.casework.check_ins.get_mut(&alert.alert_id) else { return };
     let within_s = match check_in.finding {
         Uncertain::Fall => FALL_TAKEN_WITHIN_S,
-        Uncertain::Stillness => STILLNESS_TAKEN_WITHIN_S,
+        Uncertain::Stillness | Uncertain::Whereabouts => STILLNESS_TAKEN_WITHIN_S,
     };
     check_in.taken_by_us = now_us + i64::from(within_s) * 1_000_000;
     alert.due_us = check_in.until_us;
@@ -190,6 +218,9 @@ pub(crate) fn advance_check_in(cases: &mut Writer<'_>, at: At, alert: &mut Alert
             advance_check_in(cases, at, alert);
         }
         _ if was_anybody_asked => ring(cases, at, alert, CheckInResult::Unanswered, None),
+        _ if check_in.level == RESIDENT_ONLY => {
+            close_check_in(cases, at, alert, CheckInResult::Unreachable, None);
+        }
         _ => ring(cases, at, alert, CheckInResult::Unreachable, None),
     }
 }
@@ -212,7 +243,7 @@ pub(crate) fn ring(
     by: Option<&Answered>,
 ) {
     let check_in = cases.casework.check_ins.get(&alert.alert_id);
-    let mut level = check_in.map_or(1, |it| it.level);
+    let mut level = check_in.map_or(1, |it| it.level.max(1));
     let has_had_turn = result == CheckInResult::Unanswered
         && alert.told.iter().any(|it| it.level == 1 && it.reached_us > 0);
     end_check_in(cases, at, alert, result, by);
@@ -235,7 +266,7 @@ pub(crate) fn ring(
 }
 
 /// Ends a check-in, and its case with it.
-pub(super) fn close_as_well(
+pub(super) fn close_check_in(
     cases: &mut Writer<'_>,
     at: At,
     alert: &mut Alert,
@@ -254,7 +285,8 @@ pub(super) fn close_as_well(
         check_ins.timers.insert((again_us, alert.alert_id.clone()));
     }
     (alert.work, alert.closed_us, alert.due_us) = (Work::Closed, cases.clock_us, 0);
-    "false_alarm".clone_into(&mut alert.closed_as);
+    let closed_as = if result == CheckInResult::Unreachable { WITHDRAWN } else { "false_alarm" };
+    closed_as.clone_into(&mut alert.closed_as);
     result.as_str().clone_into(&mut alert.outcome);
     let reason = format!("close: [outcome {}]", result.as_str());
     let actor = Actor { name: by.map_or("", |it| &it.person), role: "" };

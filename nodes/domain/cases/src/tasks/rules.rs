@@ -11,7 +11,7 @@ words! { TaskAction { Visit "visit", Call "call", Ask "ask", Repair "repair", In
 
 words! { Finding {
     NeedsHelp "needs_help", RealFall "real_fall", BackFromHospital "back_from_hospital",
-    ProblemConfirmed "problem_confirmed", VisitDue "visit_due",
+    ProblemConfirmed "problem_confirmed", VisitDue "visit_due", MinorSign "minor_sign",
 } }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -64,9 +64,10 @@ impl TaskRules {
         self.rules.iter().find(|rule| rule.takes(finding))
     }
 
-    /// Adds the shipped rule of each finding that has none, for the role that answers requests for help.
-    pub fn add_follow_ups(&mut self) {
-        let shipped: Self = toml::from_str(include_str!("follow_ups.toml")).unwrap_or_default();
+    /// Adds the shipped rule of each of these findings that has none, for the role that answers requests for help.
+    pub fn add_follow_ups(&mut self, findings: &[Finding]) {
+        let mut shipped: Self = toml::from_str(include_str!("follow_ups.toml")).unwrap_or_default();
+        shipped.rules.retain(|rule| findings.iter().any(|it| rule.takes(*it)));
         let role = self.of_finding(Finding::NeedsHelp).map(|it| it.role.clone());
         for mut rule in shipped.rules {
             while self.get(&rule.kind).is_some() {
@@ -78,11 +79,10 @@ impl TaskRules {
         }
     }
 
-    /// Without `has_follow_ups`, as below level 18, the only finding is `needs_help`.
-    pub fn check(&self, has_follow_ups: bool) -> Result<(), Refusal> {
+    /// `findings` are those that all nodes know, in the order of [`Finding::ALL`].
+    pub fn check(&self, findings: &[Finding]) -> Result<(), Refusal> {
         let count = |finding| self.rules.iter().filter(|rule| rule.takes(finding)).count();
-        let others = Finding::WORDS[1..].iter().filter(|_| has_follow_ups);
-        let follow_ups: Vec<_> = others.filter_map(|it| Finding::parse(it)).map(count).collect();
+        let follow_ups: Vec<_> = findings.iter().copied().skip(1).map(count).collect();
         let rules_max = RULES_MAX + follow_ups.iter().sum::<usize>();
         if !(1..=200).contains(&self.per_day) || self.rules.len() > rules_max {
             return Err(Refusal::Invalid(format!(
@@ -91,8 +91,9 @@ impl TaskRules {
         }
         let mut kinds = BTreeSet::new();
         for rule in &self.rules {
-            let twice = (!kinds.insert(&rule.kind)).then_some("another rule has this kind");
-            if let Some(fault) = twice.or_else(|| rule.fault(has_follow_ups)) {
+            let twice =
+                (!kinds.insert(&rule.kind)).then(|| "another rule has this kind".to_owned());
+            if let Some(fault) = twice.or_else(|| rule.fault(findings)) {
                 return Err(Refusal::Invalid(format!("task rule {:.64}: {fault}", rule.kind)));
             }
         }
@@ -129,7 +130,15 @@ impl TaskRule {
         f64::from(self.priority) + share.clamp(0.0, 0.999)
     }
 
-    fn fault(&self, has_follow_ups: bool) -> Option<&'static str> {
+    fn fault(&self, findings: &[Finding]) -> Option<String> {
+        let names: Vec<&str> = findings.iter().map(|it| it.as_str()).collect();
+        let known = match names.as_slice() {
+            [others @ .., last] if !others.is_empty() => {
+                format!("the findings are {} and {last}", others.join(", "))
+            }
+            only => format!("the only finding is {}", only.concat()),
+        };
+        let rests = self.rest_days > 0 && !self.takes(Finding::MinorSign);
         let is_name = |it: &String| {
             (1..=64).contains(&it.len())
                 && it.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_')
@@ -157,14 +166,7 @@ impl TaskRule {
                 sources.into_iter().filter(|it| *it).count() != 1,
                 "give exactly one of model, cases and finding",
             ),
-            (
-                !has_follow_ups && self.finding.is_some() && !self.takes(Finding::NeedsHelp),
-                "the only finding is needs_help",
-            ),
-            (
-                self.finding.as_ref().is_some_and(|it| Finding::parse(it).is_none()),
-                "the findings are needs_help, real_fall, back_from_hospital, problem_confirmed and visit_due",
-            ),
+            (self.finding.as_deref().is_some_and(|it| !names.contains(&it)), known.as_str()),
             (
                 self.takes(Finding::VisitDue)
                     && (self.action != Some(TaskAction::Visit) || self.due_days > 0),
@@ -172,7 +174,7 @@ impl TaskRule {
             ),
             (self.model.is_some() && !selects, "a model needs bands or min_score"),
             (
-                self.model.is_none() && (selects || narrows || self.rest_days > 0),
+                self.model.is_none() && (selects || narrows || rests),
                 "conditions on scores and rest_days need a model",
             ),
             (
@@ -186,6 +188,6 @@ impl TaskRule {
                 "provider_share is 0 to 1, without rising and min_age",
             ),
         ];
-        faults.into_iter().find(|it| it.0).map(|it| it.1)
+        faults.into_iter().find(|it| it.0).map(|it| it.1.to_owned())
     }
 }

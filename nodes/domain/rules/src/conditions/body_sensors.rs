@@ -35,7 +35,7 @@ impl BodySensors {
         self.by_device.get(device).is_some()
     }
 
-    pub(super) fn has_sent(&self, device: u32, kind: Kind) -> bool {
+    pub fn has_sent(&self, device: u32, kind: Kind) -> bool {
         self.by_device.get(device).is_some_and(|it| it.kinds >> kind.code() & 1 == 1)
     }
 

@@ -76,9 +76,12 @@ impl Conditions {
                 }
                 let number = rule.checked_sub(outings::FIRST);
                 let outing = number.and_then(|rule| self.plan.outings.get(usize::from(rule)));
-                if let Some(outing) = outing.filter(|outing| was_of(&outing.alert)) {
+                if let Some(outing) = outing.filter(|outing| was_of(&outing.alert))
+                    && self.has_rung(slot, rule - outings::FIRST)
+                {
                     let timer = Timer::Out(slot, rule - outings::FIRST, now);
-                    again.push((tick::to_us(now) + outing.away_us, timer));
+                    again
+                        .push((tick::to_us(now) + outing.ring_us.unwrap_or(outing.away_us), timer));
                 }
             }
         }
@@ -87,7 +90,7 @@ impl Conditions {
 
     /// When a silence is told that is counted from the closing of its case, as if somebody had been seen
     /// then; who may be out may still be.
-    fn due_anew(&self, slot: u32, rule: u8, closed: u32) -> Option<u32> {
+    pub(super) fn due_anew(&self, slot: u32, rule: u8, closed: u32) -> Option<u32> {
         let plan = self.plan.idle.get(usize::from(rule))?;
         let home = self.kept.homes.get(slot as usize)?;
         let contact = self.kept.pauses.contact(slot);
@@ -134,21 +137,34 @@ impl Conditions {
         if told.raised_us > tick::to_us(closed) {
             return;
         }
+        if let Some(due) = self.due_anew(slot, rule, closed)
+            && let Some(later) = self.fire_if_still(slot, rule, due, registers, out)
+        {
+            self.kept.timers.insert(tick::to_us(later), Timer::Still(slot, rule, closed));
+        }
+    }
+
+    /// Fires a rule once more for a silence that goes on, or else returns the tick at which to try again.
+    pub(super) fn fire_if_still(
+        &mut self,
+        slot: u32,
+        rule: u8,
+        due: u32,
+        registers: Directory<'_>,
+        out: &mut Vec<Verdict>,
+    ) -> Option<u32> {
         let now = tick::floor(self.kept.now_us);
-        let Some(due) = self.due_anew(slot, rule, closed) else { return };
         let place = PlaceId::home(slot);
         let is_judged = self.is_judged(place.name(registers), registers)
             && (due > now
                 || pauses::judge_stillness(self, slot, registers, out) == Stillness::Counts);
         if due > now || !is_judged {
-            let due = if is_judged { due } else { due.max(now.saturating_add(AGAIN)) };
-            let timer = Timer::Still(slot, rule, closed);
-            return self.kept.timers.insert(tick::to_us(due), timer);
+            return Some(if is_judged { due } else { due.max(now.saturating_add(AGAIN)) });
         }
-        let Some(home) = self.kept.homes.get(slot as usize) else { return };
-        if let Some(idle) = self.plan.idle.get(usize::from(rule)) {
-            let what = idle.fire(&self.plan.hours, home, self.kept.now_us);
-            out.push(Verdict { alert: Arc::clone(&idle.alert), spot: Spot::Place(place), what });
-        }
+        let (home, idle) =
+            (self.kept.homes.get(slot as usize)?, self.plan.idle.get(usize::from(rule))?);
+        let what = idle.fire(&self.plan.hours, home, self.kept.now_us);
+        out.push(Verdict { alert: Arc::clone(&idle.alert), spot: Spot::Place(place), what });
+        None
     }
 }

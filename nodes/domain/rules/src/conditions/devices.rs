@@ -177,6 +177,14 @@ impl Conditions {
         out.push(Verdict { alert, spot: Spot::Device(slot), what });
     }
 
+    /// Whether a device has sent anything since a time.
+    pub fn was_heard_since(&self, slot: u32, since_us: i64) -> bool {
+        self.kept
+            .devices
+            .get(slot as usize)
+            .is_some_and(|it| it.seen >= tick::ceil(since_us).max(1))
+    }
+
     /// Whether another device of the same home is such.
     pub(super) fn any_other(
         &self,

@@ -173,6 +173,9 @@ impl Conditions {
                     Timer::Still(home, rule, closed) => {
                         self.look_at_still((home, rule, closed), registers, out);
                     }
+                    Timer::Yielded(home, rule) => {
+                        self.look_at_yielded(home, rule, registers, out);
+                    }
                     Timer::Out(home, rule, since) => {
                         self.miss_outside((home, rule, since), registers, out);
                     }
@@ -324,7 +327,7 @@ impl Conditions {
                     flap_plan.within_us / 1_000_000
                 ),
             };
-            let alert = Arc::clone(&plan.words.fault);
+            let alert = self.flapping_alert(sight.kind.code());
             out.push(Verdict { alert, spot: Spot::Device(sight.device), what });
         }
         is_muted
@@ -334,7 +337,7 @@ impl Conditions {
     pub(super) fn look_at_flap(&mut self, device: u32, kind: u8, out: &mut Vec<Verdict>) {
         let Some(flap) = self.kept.flaps.remove((device, kind)) else { return };
         if flap.is_faulty && !self.kept.flaps.of(device).any(|(_, other)| other.is_faulty) {
-            let alert = Arc::clone(&self.plan.words.fault);
+            let alert = self.flapping_alert(kind);
             out.push(Verdict { alert, spot: Spot::Device(device), what: What::Over });
         }
     }

@@ -14,6 +14,7 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
         *habits = Home::default();
     }
     kept.pauses.erase(home);
+    kept.door_nights.erase(home);
     kept.signs.returns.forget(home);
     for rule in 0..=u8::MAX {
         kept.idle.remove(&(home, rule));
@@ -28,7 +29,9 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
     let mut timers: Vec<(i64, Timer)> = std::mem::take(&mut kept.timers).into();
     timers.retain(|(_, timer)| match *timer {
         Timer::Night(of, rule) => of != home || rule >= OF_DEVICE,
-        Timer::Bed(of, _) | Timer::Still(of, ..) | Timer::Out(of, ..) => of != home,
+        Timer::Bed(of, _) | Timer::Still(of, ..) | Timer::Out(of, ..) | Timer::Yielded(of, ..) => {
+            of != home
+        }
         Timer::Watch(of, _) => of != place || has_open_case,
         Timer::Flap(..) | Timer::Missing(_) => true,
     });

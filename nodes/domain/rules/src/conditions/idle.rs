@@ -120,6 +120,7 @@ impl Conditions {
         if is_first || before.told & IDLE_BITS != 0 {
             self.ask_home(slot);
         }
+        self.note_door_or_presence(slot, sight, &before, out);
     }
 
     /// When a silence that goes on was told first.

@@ -35,6 +35,8 @@ pub enum Timer {
     Still(u32, u8, u32),
     /// A home, a rule over outings, and the tick of the front door or of the closing of the case.
     Out(u32, u8, u32),
+    /// A still home that a model is scoring, and the rule that has fired.
+    Yielded(u32, u8),
 }
 
 /// A group that is silent as a whole.
@@ -91,4 +93,7 @@ pub struct Kept {
     /// Stored in the section `signs`.
     #[serde(skip)]
     pub signs: super::signs::Signs,
+    /// Stored in the section `door_nights`.
+    #[serde(skip)]
+    pub door_nights: super::door_nights::DoorNights,
 }

@@ -171,6 +171,9 @@ pub(super) fn resume(conditions: &mut Conditions, slot: u32, at: u32) {
         conditions.kept.homes.get(slot as usize).and_then(|home| conditions.home_due(home, now));
     conditions.kept.pauses.change(slot, |contact| contact.ended = at);
     conditions.kept.signs.returns.forget(slot);
+    if conditions.kept.door_nights.indoors(slot) != 0 {
+        conditions.kept.door_nights.note_indoors(slot, at);
+    }
     conditions.kept.pauses.changed.push_back(slot);
     if let Some(home) = conditions.home_mut(slot) {
         home.ask_after = armed.unwrap_or(0);
@@ -324,7 +327,17 @@ pub fn assumes_presence(conditions: &Conditions, alert: &str) -> bool {
     let mut own = beds
         .chain(plan.outings.iter().map(|it| &it.alert))
         .chain(plan.bed_exit.iter().map(|it| &it.0));
-    is_stillness(conditions, alert) || WHEREABOUTS.contains(&alert) || own.any(|it| **it == *alert)
+    is_stillness(conditions, alert)
+        || WHEREABOUTS.contains(&alert)
+        || asks_whereabouts(conditions, alert)
+        || own.any(|it| **it == *alert)
+}
+
+/// Whether a kind of alert is one about the front door that begins with a check-in.
+pub fn asks_whereabouts(conditions: &Conditions, alert: &str) -> bool {
+    let plan = &conditions.plan;
+    plan.outings.iter().any(|it| it.ring_us.is_some() && *it.alert == *alert)
+        || plan.wandering.as_ref().is_some_and(|it| it.alert == alert)
 }
 
 /// Whether a rule has fired only because somebody is away.

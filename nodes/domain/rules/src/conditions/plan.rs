@@ -4,7 +4,7 @@ use super::hours::Hours;
 use super::idle_plan::{IdlePlan, idle_plans};
 use super::outings::{OutingPlan, outing_plans};
 use super::tick::TICKS_PER_S;
-use crate::set::{BedExit, DeviceAlerts, Grade, NightMeasure, Rules, When};
+use crate::set::{BedExit, DeviceAlerts, Grade, NightMeasure, Rules, WanderingRule, When};
 use schema::{Kind, Kinds, Severity, Zone, fixed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -183,6 +183,7 @@ pub struct Plan {
     in_bed: Vec<bool>,
     pub idle: Vec<IdlePlan>,
     pub outings: Vec<OutingPlan>,
+    pub wandering: Option<WanderingRule>,
     /// Whether a rule looks at breath.
     pub has_breath: bool,
     pub nights: Vec<NightPlan>,
@@ -255,6 +256,7 @@ impl Plan {
             in_bed,
             idle: idle_plans(rules),
             outings: outing_plans(rules),
+            wandering: rules.wandering.clone(),
             has_breath: rules.inactivity.iter().any(|rule| rule.asleep_h > 0.0),
             nights: nights(rules, kinds),
             bed_exit: rules.bed_exit.clone().map(|rule| (rule.alert.as_str().into(), rule)),

@@ -74,6 +74,7 @@ pub fn set_back(conditions: &mut Conditions, back: SetBack, out: &mut Vec<Verdic
     kept.states.set_back(back);
     kept.pauses.set_back(back);
     kept.signs.set_back(back);
+    kept.door_nights.set_back(back);
     set_timers_back(conditions, back, out);
     conditions.not_before.clear();
     conditions.arm_all();
@@ -118,7 +119,7 @@ fn set_timers_back(conditions: &mut Conditions, back: SetBack, out: &mut Vec<Ver
                 cap_ticks(back, [since]);
                 back.shift(&mut due_us);
             }
-            Timer::Watch(..) | Timer::Missing(_) => back.shift(&mut due_us),
+            Timer::Watch(..) | Timer::Missing(_) | Timer::Yielded(..) => back.shift(&mut due_us),
         }
         kept.insert(due_us, timer);
     }

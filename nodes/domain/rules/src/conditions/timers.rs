@@ -20,7 +20,7 @@ pub struct Timers {
 /// The silence that a timer tells, whenever it began or its case was closed.
 fn silence(timer: Timer) -> Option<Timer> {
     match timer {
-        Timer::Missing(_) => Some(timer),
+        Timer::Missing(_) | Timer::Yielded(..) => Some(timer),
         Timer::Still(home, rule, _) => Some(Timer::Still(home, rule, 0)),
         Timer::Out(home, rule, _) => Some(Timer::Out(home, rule, 0)),
         Timer::Watch(..) | Timer::Flap(..) | Timer::Bed(..) | Timer::Night(..) => None,

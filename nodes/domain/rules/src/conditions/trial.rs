@@ -18,6 +18,7 @@ use schema::{
     effective_time_us, fixed,
 };
 use schema::{Subject, Zone};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A running cluster lets its clock move more often; rules cannot tell the difference.
@@ -25,13 +26,17 @@ const TICK_US: i64 = 5_000_000;
 /// Ids of events that are kept with a find.
 const EVIDENCE_MAX: usize = 8;
 
+// What a finding leads to in a cluster. `check_in` opens a case only if a prompt is not answered.
+schema::words! { Opens { Case "case", CheckIn "check_in", Task "task" } }
+
 /// One alert that the set would have raised.
-#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Found {
     pub alert: String,
     pub place: String,
     pub severity: Severity,
     pub level: u32,
+    pub opens: Opens,
     pub raised_us: i64,
     /// When it was over last; 0 while it lasts.
     pub over_us: i64,
@@ -60,7 +65,7 @@ pub struct Trial {
     same_hazard: Vec<Vec<String>>,
 }
 
-/// Conditions as a new cluster has them. The default ones are those of the first release, whose log they must replay.
+/// Conditions as a new cluster has them.
 pub(super) fn new_conditions(rules: &Rules, zone: &Zone, registers: Directory<'_>) -> Conditions {
     let mut conditions = Conditions::restore(Kept::default(), rules, zone, registers);
     pauses::allow_pauses(&mut conditions);
@@ -195,9 +200,15 @@ impl Trial {
             // As with cases: what fires joins the same hazard, what is over ends only its own kind.
             let joins = matches!(verdict.what, What::Fire { .. } | What::Again { .. });
             let open = if joins { self.open_of_hazard(&key) } else { self.open_at(&key) };
+            let can_wait = super::can_wait(&self.conditions, &verdict);
             match (verdict.what, open) {
                 (What::Fire { severity, level, evidence, reason, .. }, open) => {
-                    self.fire(key, open, (severity, level), (evidence, reason));
+                    let opens = match level {
+                        schema::RESIDENT_ONLY => Opens::CheckIn,
+                        _ if can_wait => Opens::Task,
+                        _ => Opens::Case,
+                    };
+                    self.fire(key, open, opens, (severity, level), (evidence, reason));
                 }
                 (What::Again { id, .. }, Some(at)) => self.add(at, &[id]),
                 (What::Again { id, rule, .. }, None) => {
@@ -238,6 +249,7 @@ impl Trial {
         &mut self,
         (alert, place): (String, String),
         open: Option<usize>,
+        opens: Opens,
         (severity, level): (Severity, u32),
         (evidence, reason): (Vec<String>, String),
     ) {
@@ -246,6 +258,7 @@ impl Trial {
             if let Some(found) = self.found.get_mut(at) {
                 found.severity = found.severity.min(severity);
                 found.level = found.level.max(level);
+                found.opens = found.opens.min(opens);
             }
             return;
         }
@@ -256,6 +269,7 @@ impl Trial {
             place,
             severity,
             level,
+            opens,
             raised_us: self.now_us,
             over_us: 0,
             was_wrong: false,

@@ -1,9 +1,10 @@
 //! What a rule set is refused for, each with the rule's place in the file and what to do.
 
 use super::{
-    AlertRule, FlappingRule, InactivityRule, NightRule, OutingRule, Rules, TogetherRule, When,
+    AlertRule, FlappingRule, InactivityRule, NightRule, OutingRule, Rules, TogetherRule,
+    WanderingRule, When,
 };
-use schema::Kinds;
+use schema::{Kinds, Severity};
 
 /// Rules of all families together.
 const RULES_MAX: usize = 200;
@@ -32,6 +33,7 @@ const LIMIT_MAX_H: f64 = 336.0;
 /// A habit is of 28 days.
 const KNOWN_MAX_DAYS: u32 = 28;
 const DEAF_BEATS_MAX: u32 = 100;
+const HABIT_TIMES: std::ops::RangeInclusive<f64> = 0.0..=10.0;
 
 impl Rules {
     /// The event kinds that the rules read, each with its rule's place in the file.
@@ -103,6 +105,9 @@ impl Rules {
         }
         for (at, rule) in self.outings.iter().enumerate() {
             check_outing(rule).map_err(|why| format!("outings[{at}] ({}): {why}", rule.alert))?;
+        }
+        if let Some(rule) = &self.wandering {
+            check_wandering(rule).map_err(|why| format!("wandering: {why}"))?;
         }
         if let Some(rule) = &self.bed_exit {
             span("bed_exit.out_s", rule.out_s)?;
@@ -306,6 +311,29 @@ fn check_outing(rule: &OutingRule) -> Result<(), String> {
     if matches!(rule.when, When::InBed | When::NotOutOfBed) {
         return Err("when is always, day or night: nobody leaves by the door in bed".to_owned());
     }
+    if let Some(ring_s) = rule.ring_s {
+        span("ring_s", ring_s)?;
+        if ring_s < rule.away_s || rule.severity == Severity::Critical {
+            return Err("ring_s must be away_s or more, and a critical rule never asks".to_owned());
+        }
+    }
+    if rule.habit_times.is_some_and(|it| !HABIT_TIMES.contains(&it) || rule.when != When::Night) {
+        return Err("habit_times goes from 0 to 10, and needs when = \"night\"".to_owned());
+    }
+    Ok(())
+}
+
+fn check_wandering(rule: &WanderingRule) -> Result<(), String> {
+    if rule.alert.is_empty() {
+        return Err("alert is empty: name the kind of alert".to_owned());
+    }
+    if !(2..=64).contains(&rule.count)
+        || !HABIT_TIMES.contains(&rule.habit_times)
+        || rule.known_days > KNOWN_MAX_DAYS
+    {
+        let said = "count goes from 2 to 64, habit_times from 0 to 10, known_days from 0 to 28";
+        return Err(said.to_owned());
+    }
     Ok(())
 }
 
@@ -322,7 +350,7 @@ fn check_inactivity(rule: &InactivityRule) -> Result<(), String> {
     let limits = 0.01..=LIMIT_MAX_H;
     if !limits.contains(&rule.limit_h)
         || later.iter().any(|hours| !limits.contains(&hours.max(rule.limit_h)) || hours.is_nan())
-        || [rule.habit_times, rule.night_times].iter().any(|times| !(0.0..=10.0).contains(times))
+        || [rule.habit_times, rule.night_times].iter().any(|times| !HABIT_TIMES.contains(times))
     {
         let said = "limits go from 0.01 to 336 hours, habit_times and night_times from 0 to 10";
         return Err(said.to_owned());

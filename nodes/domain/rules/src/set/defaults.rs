@@ -1,9 +1,10 @@
-//! The set that a cluster begins with. The source of each number, or that it is a proposal, stands in
+//! The set that comes with the program. The source of each number, or that it is a proposal, stands in
 //! docs/reference/alert-rules.md.
 
 use super::{
-    AlertRule, BedExit, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay, InactivityRule,
-    NightMeasure, NightRule, Outage, Part, Rules, TogetherRule, When,
+    AlertRule, BedExit, DANGER_CLASS, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay,
+    InactivityRule, NightMeasure, NightRule, Outage, OutingRule, Part, Rules, TogetherRule,
+    WanderingRule, When,
 };
 use Severity::{Critical, Major, Minor};
 use schema::{Deadlines, Maintenance, Severity};
@@ -35,6 +36,7 @@ impl Rules {
             nights: Vec::new(),
             bed_exit: None,
             outings: Vec::new(),
+            wandering: None,
             devices: Vec::new(),
             outage: Self::default_outage(),
             hours: Self::default_hours(),
@@ -85,8 +87,25 @@ impl Default for Rules {
     fn default() -> Self {
         let bed_exit =
             BedExit { alert: "out_of_bed".to_owned(), out_s: 1_800, severity: Minor, level: 1 };
+        let gone_at_night = OutingRule {
+            alert: "gone_at_night".to_owned(),
+            away_s: 1_800,
+            ring_s: Some(2 * HOUR_S),
+            habit_times: Some(2.0),
+            when: When::Night,
+            severity: Major,
+            level: 1,
+        };
+        let wandering = WanderingRule {
+            alert: "wandering".to_owned(),
+            count: 4,
+            habit_times: 2.0,
+            known_days: 7,
+        };
         Self {
-            alerts: hazards().into_iter().chain(vital_signs()).collect(),
+            alerts: [hazards(), vital_signs(), lasting_levels()].concat(),
+            outings: vec![gone_at_night],
+            wandering: Some(wandering),
             together: together(),
             flapping: flapping(),
             inactivity: inactivity(),
@@ -129,6 +148,21 @@ fn hazards() -> Vec<AlertRule> {
         rule(("fall", "fall"), 1.0, now, (Major, 1)),
         rule(("tamper", "tamper"), 1.0, now, (Minor, 1)),
         AlertRule { debounce_ms: 1_000, ..rule(("water", "water_leak"), 2.0, now, (Minor, 1)) },
+    ]
+}
+
+/// Household gas detectors sound from 10 %LEL, and many report a level once. The times for carbon monoxide are those
+/// of EN 50291. A sensor that reports only changes is believed until the latest time that the standard allows.
+fn lasting_levels() -> Vec<AlertRule> {
+    let rule = |kind, alert, threshold, clear| AlertRule {
+        clear: Some(clear),
+        ..AlertRule::counting((kind, alert), threshold, (1, 60), (Critical, 3))
+    };
+    let co = |threshold| rule("co", "carbon_monoxide", threshold, 30.0);
+    vec![
+        AlertRule { for_s: 60, for_cap_s: 60, ..rule("gas", "gas_leak", 10.0, 3.0) },
+        AlertRule { for_s: 3_600, for_cap_s: 5_400, ..co(50.0) },
+        AlertRule { for_s: 600, for_cap_s: 2_400, ..co(100.0) },
     ]
 }
 
@@ -196,10 +230,10 @@ fn flapping() -> Vec<FlappingRule> {
 
 fn inactivity() -> Vec<InactivityRule> {
     let kinds = || MOVEMENT.map(str::to_owned).to_vec();
-    let door = |limit_h, severity| InactivityRule {
+    let door = InactivityRule {
         alert: "door_not_opened".to_owned(),
         kinds: vec!["door".to_owned()],
-        limit_h,
+        limit_h: 36.0,
         habit_times: 1.5,
         after_door_h: 0.0,
         first_week_h: 48.0,
@@ -209,7 +243,7 @@ fn inactivity() -> Vec<InactivityRule> {
         asleep_h: 0.0,
         deaf_beats: 0,
         deaf_grace_h: 0.0,
-        severity,
+        severity: Minor,
         level: 1,
     };
     vec![
@@ -218,7 +252,7 @@ fn inactivity() -> Vec<InactivityRule> {
             kinds: kinds(),
             limit_h: 6.0,
             habit_times: 1.5,
-            // An empty home is the door's matter: told here when that has become grave.
+            // The home may be empty.
             after_door_h: 48.0,
             first_week_h: 24.0,
             known_days: 3,
@@ -230,8 +264,7 @@ fn inactivity() -> Vec<InactivityRule> {
             severity: Major,
             level: 1,
         },
-        door(24.0, Minor),
-        door(48.0, Major),
+        door,
     ]
 }
 
@@ -269,22 +302,64 @@ fn nights() -> Vec<NightRule> {
 }
 
 fn devices() -> Vec<DeviceClass> {
-    let class = |class: &str, heartbeat_s, missed, low, critical| DeviceClass {
+    let class = |class: &str| DeviceClass {
         class: class.to_owned(),
-        heartbeat_s,
-        missed,
-        battery_low: low,
-        battery_critical: critical,
-        low_days: if low > 0.0 { 14 } else { 0 },
+        heartbeat_s: DAY_S,
+        missed: 3,
+        battery_low: 20.0,
+        battery_critical: 10.0,
+        low_days: 14,
         life_years: 0.0,
         offline: None,
     };
+    let no_battery =
+        |name| DeviceClass { battery_low: 0.0, battery_critical: 0.0, low_days: 0, ..class(name) };
     vec![
-        class("gateway", HOUR_S, 3, 0.0, 0.0),
-        class("gas", 6 * HOUR_S, 3, 0.0, 0.0),
-        class("resp", DAY_S, 3, 0.0, 0.0),
-        DeviceClass { life_years: 10.0, ..class("smoke", DAY_S, 3, 20.0, 10.0) },
-        class("door", DAY_S, 3, 20.0, 10.0),
-        class("motion", DAY_S, 3, 20.0, 10.0),
+        DeviceClass { heartbeat_s: HOUR_S, ..no_battery("gateway") },
+        DeviceClass { heartbeat_s: 6 * HOUR_S, ..class("gas") },
+        class("resp"),
+        DeviceClass { life_years: 10.0, ..class("smoke") },
+        class("door"),
+        class("motion"),
+        DeviceClass { missed: 2, ..class("bed") },
+        class(DANGER_CLASS),
+        // A watch runs low before every charge.
+        DeviceClass { missed: 2, battery_low: 5.0, ..no_battery("wear") },
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_set_is_valid_and_survives_its_text() {
+        let text = toml::to_string_pretty(&Rules::default()).unwrap();
+        assert_eq!(Rules::parse(&text), Ok(Rules::default()));
+    }
+
+    #[test]
+    fn a_night_rule_that_cannot_work_is_refused_with_its_place() {
+        let refused = |change: fn(&mut OutingRule)| {
+            let mut rules = Rules::default();
+            change(&mut rules.outings[0]);
+            rules.check().unwrap_err()
+        };
+        assert!(refused(|rule| rule.away_s = 0).starts_with("outings[0] (gone_at_night): away_s"));
+        assert!(refused(|rule| rule.level = 4).contains("level must be"));
+        assert!(refused(|rule| rule.when = When::InBed).contains("always, day or night"));
+        assert!(refused(|rule| rule.alert.clear()).contains("alert is empty"));
+        assert!(refused(|rule| rule.ring_s = Some(60)).contains("away_s or more"));
+        assert!(refused(|rule| rule.severity = Critical).contains("never asks"));
+        assert!(refused(|rule| rule.when = When::Day).contains("needs when"));
+        let many = Rules { outings: vec![Rules::default().outings[0].clone(); 9], ..Rules::bare() };
+        assert_eq!(many.check().unwrap_err(), "a set may have 8 rules over outings");
+        let wandering = Rules::default().wandering.map(|it| WanderingRule { count: 1, ..it });
+        assert!(
+            Rules { wandering, ..Rules::bare() }
+                .check()
+                .unwrap_err()
+                .starts_with("wandering: count")
+        );
+    }
 }

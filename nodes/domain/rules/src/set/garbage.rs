@@ -11,7 +11,7 @@ fn rule_set(input: &[u8]) -> Said {
 
 #[test]
 fn a_rule_set_is_read_or_refused() {
-    let sets = [Rules::default(), Rules::suggested()];
+    let sets = [Rules::default(), Rules::bare()];
     let examples = sets.iter().flat_map(|set| [set.to_text(), toml::to_string(set).unwrap()]);
     let shown = [file("deploy/examples/rules.toml")];
     Target::new("a rule set", rule_set).taking(examples).seeing(shown).run();

@@ -8,12 +8,12 @@ mod defaults;
 mod garbage;
 mod push;
 mod rules;
-mod suggested;
 
 pub(crate) use check::READINGS_MAX;
 pub use push::{RuleHistory, RulePush, RuleVersion};
 pub use rules::PRESENCE;
 pub use rules::{
     AlertRule, BedExit, DANGER_CLASS, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay,
-    InactivityRule, NightMeasure, NightRule, Outage, OutingRule, Part, Rules, TogetherRule, When,
+    InactivityRule, NightMeasure, NightRule, Outage, OutingRule, Part, Rules, TogetherRule,
+    WanderingRule, When,
 };

@@ -45,6 +45,11 @@ impl RuleHistory {
         self.versions.iter()
     }
 
+    /// Whether nobody has pushed a set, so that the one in force came with a program.
+    pub fn is_empty(&self) -> bool {
+        self.versions.is_empty()
+    }
+
     /// Whether the next version discards the oldest.
     pub fn is_full(&self) -> bool {
         self.versions.len() >= VERSIONS_KEPT
@@ -90,24 +95,10 @@ impl RulePush {
 }
 
 impl Monitor {
-    /// Gives a new cluster its rules, unless its configuration has done so.
-    pub fn initialize(&mut self, kinds: &Kinds) {
-        if self.history.versions.is_empty() {
-            let built_in = std::mem::replace(&mut self.rules, Rules::initial());
-            self.conditions.change_rules(&built_in, &self.rules, kinds);
-        }
-    }
-
-    /// Replaces a set that came with an earlier program, unless somebody has edited it.
-    pub fn follow_program(&mut self, at: At, kinds: &Kinds) {
-        if self.rules.is_built_in() {
-            self.initialize(kinds);
-        } else if self.rules.was_suggested() {
-            let rules =
-                Rules { version: self.rules.version.saturating_add(1), ..Rules::suggested() };
-            // Refused only after the highest version.
-            drop(self.push(at, RulePush::new(&rules, "hearth", "the suggested set"), kinds));
-        }
+    /// Puts a set into force without a line in the history.
+    pub fn replace(&mut self, rules: Rules, kinds: &Kinds) {
+        self.conditions.change_rules(&self.rules, &rules, kinds);
+        self.rules = rules;
     }
 
     /// Puts a set into force.
@@ -131,8 +122,7 @@ impl Monitor {
             at_us: at.time_us,
             log_index: at.index,
         });
-        self.conditions.change_rules(&self.rules, &rules, kinds);
-        self.rules = rules;
+        self.replace(rules, kinds);
         Ok(())
     }
 }

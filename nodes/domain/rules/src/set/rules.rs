@@ -218,11 +218,30 @@ pub struct OutingRule {
     pub alert: String,
     /// Nobody was seen indoors for so long since the front door.
     pub away_s: u32,
+    /// If set, `away_s` only asks the resident, and a case opens in any event after this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ring_s: Option<u32>,
+    /// Both times are at least this many times the home's usual outing at night.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub habit_times: Option<f64>,
     /// When the door was: always, by day or at night.
     #[serde(default)]
     pub when: When,
     pub severity: Severity,
     pub level: u32,
+}
+
+/// The front door is used at night more often than is usual in this home.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct WanderingRule {
+    pub alert: String,
+    /// At least so many uses within an hour...
+    pub count: u32,
+    /// ...and more than this many times the usual number.
+    pub habit_times: f64,
+    /// The rule applies to a home that has been known for so many days.
+    pub known_days: u32,
 }
 
 /// What is expected of the devices of one kind in the register.
@@ -318,6 +337,8 @@ pub struct Rules {
     /// snapshot has no place for them.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "in_texts")]
     pub outings: Vec<OutingRule>,
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "in_texts")]
+    pub wandering: Option<WanderingRule>,
     #[serde(default)]
     pub devices: Vec<DeviceClass>,
     #[serde(default = "Rules::default_outage")]
@@ -388,7 +409,14 @@ impl Rules {
         let nights = self.nights.iter().map(|rule| &rule.alert);
         let bed = self.bed_exit.iter().map(|rule| &rule.alert);
         let outings = self.outings.iter().map(|rule| &rule.alert);
+        let outings = outings.chain(self.wandering.iter().map(|rule| &rule.alert));
         alerts.chain(together).chain(inactivity).chain(nights).chain(bed).chain(outings)
+    }
+
+    /// Whether a rule asks the resident or compares with the home's own nights.
+    pub fn has_night_habits(&self) -> bool {
+        self.wandering.is_some()
+            || self.outings.iter().any(|it| it.ring_s.is_some() || it.habit_times.is_some())
     }
 
     pub fn deadlines(&self, severity: Severity) -> Deadlines {

@@ -74,8 +74,6 @@ def test_a_backtest_finds_a_fall_in_the_kept_samples(tmp_path, zoo, fall):
         start, cut_off = now_us() - 600 * SECOND, fall[: IMPACT + 20]
         watches = {"falls": packets(fall, start), "silent": packets(cut_off, start),
                    "cancels": [*packets(cut_off, start), cancel(start + 15 * SECOND)]}
-        # The period begins once both the samples and the events that the view reads are recorded.
-        watches["falls"].append(event("", "pressure", start - 60 * SECOND, value=101_300, unit="Pa"))
         register(site, watches)
         send(site, watches)
         result = json.loads(site.done("model", "backtest", "fall_detect", 4, "--format", "json"))

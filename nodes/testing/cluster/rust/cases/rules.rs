@@ -26,7 +26,7 @@ async fn a_set_is_tried_compared_and_then_pushed() {
     let cluster = Cluster::start().await;
     eventually("the initial rules, which come when the nodes have agreed on a level", async || {
         let shown = said(&cluster.run(&["rules", "show"]).await);
-        (Rules::parse(&shown) == Ok(Rules::initial())).then_some(())
+        (Rules::parse(&shown) == Ok(Rules::default())).then_some(())
     })
     .await;
     settle(&cluster.nodes[0], 0..2).await;
@@ -42,7 +42,7 @@ async fn a_set_is_tried_compared_and_then_pushed() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("rules.toml");
     let file = file.to_str().unwrap();
-    let mut wanted = Rules { version: 2, ..Rules::initial() };
+    let mut wanted = Rules { version: 2, ..Rules::default() };
     wanted.alerts[0].threshold = 4.0;
     std::fs::write(file, toml::to_string(&wanted).unwrap()).unwrap();
 

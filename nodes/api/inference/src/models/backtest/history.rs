@@ -78,7 +78,10 @@ pub(super) async fn fit_period(
             }
         };
         has_input = true;
-        inputs.from_us = inputs.from_us.max(kept_from_us);
+        // Beside samples, events such as air pressure are optional.
+        if !(input == "events" && inputs.has_packets) {
+            inputs.from_us = inputs.from_us.max(kept_from_us);
+        }
         if kept_from_us > needed_from_us {
             gaps.push(BacktestGap { input: input.to_owned(), needed_from_us, kept_from_us });
         }
