@@ -3,7 +3,6 @@
 use crate::calendar::{show_date, show_time};
 use crate::disclosure::Protected;
 use crate::drawing::{Fonts, PDF};
-use crate::source::hexadecimal;
 use crate::words::{Label, term};
 use crate::{
     Answer, Binding, Chart, ChartSource, Column, Error, Format, Kind, Language, ParameterKind,
@@ -260,7 +259,7 @@ fn shorten(text: &str) -> Cow<'_, str> {
         return text.into();
     }
     let start: String = text.chars().take(LIST_CHARS_MAX).collect();
-    let hash = hexadecimal(&Sha256::digest(text));
+    let hash = schema::hex::encode(&Sha256::digest(text));
     let (hash, count) = (hash.get(..12).unwrap_or_default(), text.split(',').count());
     format!("{start}… ({count}; SHA-256 {hash})").into()
 }
@@ -438,7 +437,7 @@ mod tests {
         binding.shown[0].1 = vec!["r0001"; 17_723].join(",");
         let rendered = Rendered::new(&report, &binding, &answer, Language::En).unwrap();
         let facts = rendered.facts();
-        let hash = &hexadecimal(&Sha256::digest(&binding.shown[0].1))[..12];
+        let hash = &schema::hex::encode(&Sha256::digest(&binding.shown[0].1))[..12];
         let list = "r0001,".repeat(10);
         assert_eq!(facts[0].1, format!("region = {list}… (17723; SHA-256 {hash})"));
     }
