@@ -41,7 +41,7 @@ from benches.wrist_data import (
 
 ALERT = tomllib.loads(Path("models/zoo/fall_detect_4/manifest.toml").read_text("utf-8"))["alert"]
 ASK, RING = ALERT["ask_score"], ALERT["min_score"]
-CURVE = (0.5, 0.7, 0.85, 0.9, 0.98)
+CURVE = (0.5, 0.7, 0.8, 0.9, 0.98)
 POLICY = 'version = 9\n[check_in]\nconsent = "presumed"\nwebhook = true\nfall = { resident_s = 50, family_s = 30 }'
 LOSS, LOSS_ROUNDS = 0.05, 4
 SILENCE_S = 15

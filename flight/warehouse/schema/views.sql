@@ -593,7 +593,7 @@ SELECT resident_key, model, ver, ts, p, band, reason.feature AS feature,
 FROM hearth.civil.risk_score, unnest(reasons) AS u(reason);
 
 -- One row a case, with how long each step took. Duplicates are other cases' rows; of what an outage or a
--- silence suppressed nobody was told.
+-- silence suppressed nobody was told. A case that its check-in closed reached no level.
 CREATE OR REPLACE VIEW hearth.civil.v_alert_steps AS
 SELECT alert_id, region, left(coalesce(hearth.civil.street_of(region), region), 9) AS street,
        strftime(coalesce(raised_ts + to_minutes(
@@ -607,7 +607,8 @@ SELECT alert_id, region, left(coalesce(hearth.civil.street_of(region), region), 
        (epoch_us(feedback_ts) - epoch_us(coalesce(opened_ts, raised_ts))) / 1e6 AS feedback_s,
        (epoch_us(closed_ts) - epoch_us(coalesce(opened_ts, raised_ts))) / 1e6 AS close_s
 FROM hearth.civil.alert
-WHERE coalesce(closed_as, '') NOT IN ('duplicate', 'withdrawn') AND suppressed_by IS NULL;
+WHERE coalesce(closed_as, '') NOT IN ('duplicate', 'withdrawn') AND suppressed_by IS NULL
+  AND NOT coalesce(turn = 0 AND outcome IN ('well', 'moved'), false);
 
 -- How well the linkage keeps its times. A step's share is of the cases that took it or missed its deadline.
 CREATE OR REPLACE VIEW hearth.civil.v_alert_sla AS

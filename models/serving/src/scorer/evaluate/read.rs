@@ -130,6 +130,7 @@ impl Evaluation {
         {
             // Its last score stays and may be high, so a later episode would cross no threshold.
             tracked.is_alert_pending = true;
+            tracked.settled = 0;
         }
     }
 
@@ -177,10 +178,8 @@ impl Evaluation {
     /// Drops the entity with its row if the model has seen that row last, and nobody counts it.
     fn keep_if_changed(&mut self, entity: Entity) {
         let Entity { due, rows, previous, groups, .. } = &entity;
-        let may_skip = self.skips_unchanged
-            && groups.is_none()
-            && !due.tracked.is_alert_pending
-            && !due.causes.any(Causes::RECOVERY);
+        let may_skip =
+            self.skips_unchanged && groups.is_none() && !due.causes.any(Causes::RECOVERY);
         if may_skip
             && previous.is_some_and(|score| self.hash(rows.start, score) == due.tracked.settled)
         {

@@ -106,7 +106,7 @@ async fn a_backlog_shows_as_lag_and_gives_way_to_a_waiting_entry() {
     assert_eq!(lag_a_second_later(), Duration::ZERO);
 }
 
-/// Ten seconds of a resting watch, received so many minutes after the first.
+/// Ten seconds of a watch that is swung hard, received so many minutes after the first.
 fn send_samples(host: &MemoryHost, minute: i64) {
     host.apply(|state, at| {
         let (entity, kind) = (EntityKind::Device, Kind::Acceleration);
@@ -114,7 +114,7 @@ fn send_samples(host: &MemoryHost, minute: i64) {
         let slot = state.features.slot(entity, "watch").unwrap();
         let samples = state.features.samples_mut();
         samples.advance(At { time_us: at_us, ..at });
-        samples.add_acceleration(slot, at_us - 10_000_000, 50_000, &[[0, 0, 9_800_000]; 200]);
+        samples.add_acceleration(slot, at_us - 10_000_000, 50_000, &[[0, 0, 16_000_000]; 200]);
         vec![Touch { entity, slot: slot as u32, kind, at_us, is_live: true }]
     });
 }

@@ -7,7 +7,7 @@ import pytest
 from api_client import EAST, Api, load_district, sos
 from browser import DESK
 from launcher import until
-from notice_receivers import webhook
+from notice_receivers import webhook_flags
 from secure_cluster import secure_cluster
 from selenium.webdriver import Keys
 from small_models import activate, event, stillness_model
@@ -21,7 +21,7 @@ POLICY = """version = 1
 @pytest.fixture(scope="module")
 def api(tmp_path_factory, browser):
     folder = tmp_path_factory.mktemp("desk")
-    with webhook(folder) as hook, secure_cluster(folder, flags=("--bare", *hook)) as secure:
+    with webhook_flags(folder) as hook, secure_cluster(folder, flags=("--bare", *hook)) as secure:
         api = Api(secure)
         load_district(api, 11, 0)
         api.load(device=[{"device_id": "watch", "dwelling_id": "w00", "kind": "wear"}])

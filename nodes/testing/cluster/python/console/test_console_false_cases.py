@@ -10,7 +10,7 @@ import pytest
 from api_client import EAST, WEST, Api, load_district
 from browser import DESK, TELEPHONE, Browser
 from launcher import until
-from notice_receivers import webhook
+from notice_receivers import webhook_flags
 from secure_cluster import Secure, secure_cluster
 from shim import DAY_S, shifted_clock
 from small_models import activate, event, stillness_model
@@ -76,7 +76,7 @@ def day() -> datetime:
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory, browser: Browser, day: datetime) -> Iterator[Secure]:
     folder, days_ago = tmp_path_factory.mktemp("false-cases"), round((time.time() - day.timestamp()) / DAY_S)
-    with pytest.MonkeyPatch.context() as patch, webhook(folder) as hook:
+    with pytest.MonkeyPatch.context() as patch, webhook_flags(folder) as hook:
         shifted_clock(folder, patch)(-days_ago)
         with secure_cluster(folder / "nodes", flags=("--bare", *hook)) as secure:
             raise_cases(Api(secure), folder, days_ago * DAY_S)

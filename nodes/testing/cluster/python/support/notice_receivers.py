@@ -63,19 +63,6 @@ class Gateways(BaseHTTPRequestHandler):
         pass
 
 
-@contextmanager
-def webhook(folder):
-    """A receiver that takes every notice. Yields the flags of a cluster that sends to it."""
-    (folder / "hook").write_text(HOOK_KEY)
-    with ThreadingHTTPServer(("127.0.0.1", 0), Gateways) as server:
-        server.sent = []
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield "--webhook", f"http://127.0.0.1:{server.server_port}/hook", "--webhook-secret", str(folder / "hook")
-        finally:
-            server.shutdown()
-
-
 class Providers(BaseHTTPRequestHandler):
     """Also the proxy, which serves a tunnel itself and connects to nothing."""
 

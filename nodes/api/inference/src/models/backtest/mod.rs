@@ -200,8 +200,8 @@ fn thresholds(request: &BacktestRequest, versions: &[Arc<Loaded>]) -> Vec<f64> {
     } else {
         request.thresholds.clone()
     };
-    thresholds
-        .extend(versions.iter().filter_map(|it| Some(it.manifest().alert.as_ref()?.min_score)));
+    let alerts = versions.iter().filter_map(|it| it.manifest().alert.as_ref());
+    thresholds.extend(alerts.flat_map(|it| [it.first_score(), it.min_score]));
     thresholds.sort_by(f64::total_cmp);
     thresholds.dedup();
     thresholds
