@@ -123,6 +123,11 @@ impl Replica {
         self.until_level(|level| level.allows(command)).await
     }
 
+    /// Refuses until the upgrade from 1.1 is finished.
+    pub async fn until_upgraded(&self) -> Result<(), raft::Error> {
+        self.until_level(|level| level >= Level::V2).await
+    }
+
     /// Waits for the cluster's first agreement; refuses where a node of an older program could still come back.
     pub async fn until_level(&self, is_enough: impl Fn(Level) -> bool) -> Result<(), raft::Error> {
         let mut applied = self.machine().watch_applied();

@@ -66,7 +66,12 @@ pub(crate) fn is_air_pressure(state: &State, event: &EventRef<'_>, kind: Kind) -
     kind == Kind::Pressure
         && !old::AIR_PRESSURE_IS_MOVEMENT.applies(state.level)
         && event.value >= LEAST_PA
-        && measures_body(state, event.device_id)
+        && (measures_body(state, event.device_id) || is_registered_watch(state, event.device_id))
+}
+
+fn is_registered_watch(state: &State, device: &str) -> bool {
+    !old::NEW_WATCHES_ARE_MATS.applies(state.level)
+        && state.rows().text("device", device, "kind").map(registers::device_kind) == Some("wear")
 }
 
 /// Finds the owner of a reading. A change is recorded, so that SQL follows this decision and makes none itself.

@@ -129,6 +129,15 @@ pub(crate) fn see(state: &mut State, at: At, seen: &Seen<'_>) {
     }
 }
 
+/// Whether an event answers "help" from a device that no check-in has asked. That counts as a press of a help button.
+#[inline]
+pub(crate) fn is_unasked_call(state: &State, seen: &Seen<'_>) -> bool {
+    seen.event.attribute(ANSWER).and_then(Answer::parse) == Some(Answer::Help)
+        && !seen.is_press()
+        && !old::UNCHECKED_ANSWERS.applies(state.level)
+        && state.cases.casework.check_ins.at(seen.event.device_id).is_empty()
+}
+
 #[cold]
 fn ring_again(state: &mut State, at: At, seen: &Seen<'_>) {
     let changed = state.changes.cases.iter().skip(seen.changed_before);
@@ -163,11 +172,18 @@ fn cancel_fall(state: &mut State, at: At, seen: &Seen<'_>) {
 fn answer_or_move(state: &mut State, at: At, seen: &Seen<'_>) {
     let Seen { event, kind, at_us, .. } = *seen;
     let answer = event.attribute(ANSWER).and_then(Answer::parse);
+    let conditions = &state.monitor.conditions;
+    let is_muted = || {
+        let slot = state.directory().slot_of(event.device_id);
+        !old::UNCHECKED_ANSWERS.applies(state.level)
+            && slot.is_some_and(|it| rules::is_muted(conditions, it, kind))
+    };
     let is_movement = seen.is_news
         && !rules::is_undated(event)
-        && rules::is_movement(kind, event.value > 0.0)
+        && rules::is_movement(conditions, kind, fixed::to_micros(event.value).unwrap_or_default())
+        && !is_muted()
         && (matches!(kind, Kind::Motion | Kind::Steps | Kind::Door | Kind::Contact)
-            || state.monitor.conditions.plan().is_movement(kind));
+            || conditions.plan().is_movement(kind));
     if answer.is_none() && !is_movement && !seen.is_press() {
         return;
     }

@@ -258,6 +258,11 @@ impl State {
     /// What can wait a day is a task, unless the resident is asked about it.
     fn route(&mut self, at: At, verdict: Verdict, filing: Filing, open: Option<&str>) {
         if !rules::can_wait(&self.monitor.conditions, &verdict) {
+            // The home's case names only its first empty battery, and is closed when that is replaced.
+            let is_further = open.is_some() && matches!(verdict.spot, Spot::Device(_));
+            if is_further && rules::kind_can_wait(&self.monitor.conditions, &verdict.alert) {
+                crate::tasks::add_sign(self, &verdict);
+            }
             self.fire(at, verdict, filing, open);
         } else if !matches!(verdict.what, What::Fire { level: RESIDENT_ONLY, .. })
             || !self.fire(at, verdict.clone(), filing, open)

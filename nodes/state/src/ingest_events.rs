@@ -301,7 +301,14 @@ impl State {
         if is_live || is_of_now {
             super::positions::attach(self, at, event, kind);
             let is_news = !compared.is_unchanged && !compared.is_self_test;
-            check_in::see(self, at, &Seen { event, kind, at_us, is_news, changed_before });
+            let seen = Seen { event, kind, at_us, is_news, changed_before };
+            if check_in::is_unasked_call(self, &seen) {
+                let (event, kind) = (&EventRef { value: 1.0, ..event.clone() }, Kind::Help);
+                self.watch_event(at, (event, kind, at_us), from);
+                check_in::see(self, at, &Seen { event, kind, is_news: true, ..seen });
+            } else {
+                check_in::see(self, at, &seen);
+            }
         }
         doubt
     }

@@ -3,6 +3,7 @@
 use crate::State;
 use registry::{Outcome, UNKNOWN_BAND};
 use rules::{Spot, Verdict, What};
+use schema::Kind;
 use schema::calendar::HOUR_US;
 
 /// After so long a silence without a case, a model is no longer believed to be watching.
@@ -17,11 +18,23 @@ pub(crate) fn yields_to_model(state: &mut State, verdict: &Verdict) -> bool {
     };
     // A device's own alarm rests on that device, and a rule over silence on none.
     let Some(home) = place.as_home().filter(|_| devices.is_empty()) else { return false };
-    let yields = is_scored(state, place.name(state.directory()), &verdict.alert, *since_us);
+    let dwelling = place.name(state.directory());
+    let yields =
+        is_scored(state, dwelling, &verdict.alert, *since_us) && !has_muted_sensor(state, dwelling);
     if yields {
         rules::yield_stillness(&mut state.monitor.conditions, home, &verdict.alert);
     }
     yields
+}
+
+/// A model takes a flapping sensor for movement, and the rules do not.
+fn has_muted_sensor(state: &State, dwelling: &str) -> bool {
+    let is_muted = |slot| {
+        let kinds = [Kind::Door, Kind::Contact, Kind::Motion, Kind::Bed, Kind::Water];
+        kinds.into_iter().any(|kind| rules::is_muted(&state.monitor.conditions, slot, kind))
+    };
+    let homes = state.homes();
+    homes.devices_of_dwelling(dwelling).filter_map(|it| state.directory().slot_of(it)).any(is_muted)
 }
 
 fn is_scored(state: &State, dwelling: &str, kind: &str, since_us: i64) -> bool {

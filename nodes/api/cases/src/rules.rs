@@ -77,7 +77,7 @@ impl Rules for RulesService {
         let kinds = self.0.replica.machine().event_check().kinds;
         rules.check_kinds(&kinds).map_err(Status::invalid_argument)?;
         if rules.has_night_habits() {
-            let known = self.0.replica.until_level(|it| it >= state::Level::V2).await;
+            let known = self.0.replica.until_upgraded().await;
             known.map_err(|error| authorization::status::from_raft(&error))?;
         }
         let push = RulePush::new(&rules, &request.actor, &request.note);

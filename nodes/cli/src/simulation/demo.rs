@@ -127,13 +127,14 @@ async fn tour(args: &DemoArgs, cluster: &DevCluster) -> anyhow::Result<()> {
     let mut tour = Tour { client, remote, live, sent: Sent::default() };
 
     let [leaky, home] = [0, 1].map(|at| tour.live.lone_dwellings().nth(at).unwrap_or_default());
-    let resident = resident_of(&mut tour, &home).await?;
+    let resident = resident_of(&tour.remote, &home).await?;
     demo_scores::show_models(&tour.client, &tour.remote, (&home, &resident)).await?;
     step("Alarms and benefits");
     let alert = gas_leak(&mut tour, &leaky).await?;
     let detector = alert.devices.first().cloned().unwrap_or_default();
     follow(&tour, alert).await?;
-    demo_check_in::show(&tour.client, &home, &Recording::of_a_fall(&args.data)?).await?;
+    demo_check_in::show(&tour.client, &tour.remote, &home, &Recording::of_a_fall(&args.data)?)
+        .await?;
     demo_subsidy::run(&tour.client, &district_dir).await?;
     demo_tasks::prepare(&tour.client, &detector).await?;
     crate::models::shipped::challenge(&tour.client).await?;
@@ -179,12 +180,12 @@ async fn import_doubtful_row(client: &Client, district: &District) -> anyhow::Re
     Ok(())
 }
 
-async fn resident_of(tour: &mut Tour, dwelling: &str) -> anyhow::Result<String> {
+pub(super) async fn resident_of(remote: &Remote, dwelling: &str) -> anyhow::Result<String> {
     let sql = format!(
         "SELECT resident_key FROM resident JOIN household USING (household_id) WHERE status = 'living' AND dwelling_id = {}",
         literal(dwelling)
     );
-    first_value(&tour.remote, &sql).await
+    first_value(remote, &sql).await
 }
 
 /// The first cell of a query's answer, as text.

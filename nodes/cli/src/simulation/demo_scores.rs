@@ -46,12 +46,7 @@ pub(crate) async fn show_models(
     (dwelling, resident): (&str, &str),
 ) -> anyhow::Result<()> {
     step("Five models: data changes, and a subscriber gets the new score");
-    let watch = format!(
-        "SELECT '{WATCH}' AS device_id, {} AS dwelling_id, 'wear' AS kind, {} AS wearer_key",
-        literal(dwelling),
-        literal(resident)
-    );
-    upsert(remote, "device", &watch).await?;
+    register_watch(remote, WATCH, dwelling, resident).await?;
     for (model, entity, what, kind, value) in [
         ("fall_risk", resident, "a resident walks at only 0.3 m/s", "gait_speed", 0.3),
         ("home_hazard", dwelling, "a room heats up to 38 °C", "temperature", 38.0),
@@ -117,6 +112,20 @@ pub(super) async fn append(client: &Client, events: Vec<Event>) -> anyhow::Resul
     let rejected = client.append(events).await?.rejected;
     anyhow::ensure!(rejected.is_empty(), "events were rejected: {rejected:?}");
     Ok(())
+}
+
+pub(super) async fn register_watch(
+    remote: &Remote,
+    watch: &str,
+    dwelling: &str,
+    wearer: &str,
+) -> anyhow::Result<()> {
+    let row = format!(
+        "SELECT '{watch}' AS device_id, {} AS dwelling_id, 'wear' AS kind, {} AS wearer_key",
+        literal(dwelling),
+        literal(wearer)
+    );
+    upsert(remote, "device", &row).await
 }
 
 /// Writes the rows of a query into a register.

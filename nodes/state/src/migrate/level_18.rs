@@ -32,6 +32,10 @@ pub(crate) const IGNORES_UNREAD_SAMPLES: OldRule = RULE;
 pub(crate) const DISMISSED_ALARMS_MAKE_TASKS: OldRule = RULE;
 /// The owner's first password need not be changed.
 pub(crate) const FIRST_PASSWORD_STAYS: OldRule = RULE;
+/// Only a watch that has sent body readings is known to measure the air.
+pub(crate) const NEW_WATCHES_ARE_MATS: OldRule = RULE;
+/// A flapping sensor ends a check-in, and a call for help counts only from a device that was asked.
+pub(crate) const UNCHECKED_ANSWERS: OldRule = RULE;
 /// Snapshots are written as `layouts.rs` has them.
 pub(crate) const POSITIONAL_SNAPSHOTS: OldRule = RULE;
 

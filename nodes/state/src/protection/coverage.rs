@@ -150,6 +150,12 @@ impl Coverage {
             let of_any_kind = cover(ANY_ALARM, Means::Source, [name.as_str()]);
             return self.in_force.contains(wanted) || self.in_force.contains(&of_any_kind);
         }
+        // The inactivity rules take over every home that a model no longer scores.
+        if wanted.means == Means::Model
+            && self.has(&cover(&wanted.danger, Means::Rule, [rules::PRESENCE]))
+        {
+            return true;
+        }
         // A rule for the day and one for the night add up.
         let is_covered_by = |time: &str| {
             let mut part = wanted.clone();

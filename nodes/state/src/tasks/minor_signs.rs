@@ -112,7 +112,7 @@ pub(super) fn after_case(state: &mut State, id: &str) {
     let withdrawn = state.cases.alerts.get(id).filter(|it| {
         it.closed_as == cases::WITHDRAWN
             && it.closed_us >= state.clock_us
-            && state.monitor.conditions.kind_can_wait(&it.kind)
+            && rules::kind_can_wait(&state.monitor.conditions, &it.kind)
     });
     if let Some(case) = withdrawn {
         Sign::new(&case.dwelling_id, &case.kind, case.devices.first().map(String::as_str))

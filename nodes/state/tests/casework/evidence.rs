@@ -1,7 +1,10 @@
 //! The movement that ends a suspicion, and the movement that does not.
 
 use super::check_in::{asked, site};
-use super::street::{Street, device, resident};
+use super::street::{Street, device, resident, row};
+use schema::table::Cell;
+use schema::{Event, Severity};
+use state::Command;
 
 /// Whether these events, after those `before` a finding, end its check-in.
 fn is_ended(
@@ -61,4 +64,51 @@ fn the_walk_of_one_of_a_couple_does_not_end_the_stillness_of_their_home() {
     assert!(is_ended(site(), "inactivity", &[], &walk));
     assert!(!is_ended(couple(), "inactivity", &[], &walk));
     assert!(is_ended(couple(), "inactivity", &[], &[("d1", "motion", 1.0)]));
+}
+
+fn with_built_in_rules() -> Street {
+    let mut street = site();
+    street.use_built_in_rules();
+    street
+}
+
+#[test]
+fn a_leak_or_a_flapping_sensor_ends_no_stillness() {
+    let ends =
+        |before: &[_], after| is_ended(with_built_in_rules(), "inactivity", before, &[after]);
+    assert!(ends(&[], ("kitchen", "water", 1.0)));
+    assert!(!ends(&[], ("kitchen", "water", 2.0)));
+    let changes = [("kitchen", "contact", 1.0), ("kitchen", "contact", 0.0)];
+    assert!(ends(&changes, changes[0]));
+    assert!(!ends(&changes.repeat(30), changes[0]));
+}
+
+#[test]
+fn the_first_air_pressure_of_a_watch_ends_no_stillness_and_that_of_a_mat_does() {
+    for (kind, ends) in [("wear", false), ("bed", true)] {
+        let mut street = with_built_in_rules();
+        let cells = [("device_id", "new"), ("kind", kind), ("dwelling_id", "w1")];
+        street.done(&row("device", &cells.map(|(name, text)| (name, Cell::text(text)))));
+        assert_eq!(is_ended(street, "inactivity", &[], &[("new", "pressure", 101_325.0)]), ends);
+    }
+}
+
+#[test]
+fn an_answer_of_help_rings_from_a_device_that_was_not_asked() {
+    for is_asking in [false, true] {
+        let mut street = with_built_in_rules();
+        let asking = is_asking.then(|| asked(&mut street, "inactivity").0);
+        let event = Event {
+            event_id: "help".into(),
+            device_id: "d1".into(),
+            kind: "heartbeat".into(),
+            event_time_us: street.now_us,
+            attributes: [("check_in".into(), "help".into())].into(),
+            ..Event::default()
+        };
+        street.done(&Command::IngestEvents { events: vec![event] });
+        let call = street.newest();
+        assert_eq!((call.kind.as_str(), call.severity), ("sos", Severity::Critical));
+        assert!(asking.iter().chain([&call.alert_id]).all(|it| street.rings(it)));
+    }
 }

@@ -84,6 +84,15 @@ fn a_danger_detector_that_goes_blind_is_a_case() {
 }
 
 #[test]
+fn an_empty_battery_that_joins_the_case_of_another_is_named_in_the_task() {
+    let mut street = home(street());
+    street.sends("smoke", "battery", 5.0);
+    street.sends("bed", "battery", 3.0);
+    assert_eq!(street.cases(), ["battery_low open"]);
+    assert_eq!(signs(&street), ["battery_low@bed 1"]);
+}
+
+#[test]
 fn a_sign_that_was_dealt_with_rests_and_another_does_not() {
     let mut street = home(street());
     leave_bed(&mut street);

@@ -22,7 +22,7 @@ fn still_home(band: &str, value: f32) -> Street {
 fn the_rules_take_over_within_a_minute_when_the_model_no_longer_scores_a_home() {
     let changes: [&dyn Fn(&mut Street); 2] =
         [&|it| step_model(it, "inactivity", ModelAction::Kill), &|it| {
-            score(it, "inactivity", 0.0, "unknown", None)
+            score(it, "inactivity", 0.0, "unknown", None);
         }];
     for change in changes {
         let mut street = still_home("low", 0.0);
@@ -77,5 +77,16 @@ fn the_rules_add_no_second_case_to_the_one_that_the_model_opened() {
 fn the_stillness_that_a_device_reports_itself_is_not_left_to_the_model() {
     let mut street = still_home("low", 0.0);
     street.sends("d1", "inactivity.alarm", 1.0);
+    assert_eq!(street.cases(), ["inactivity open"]);
+}
+
+#[test]
+fn the_rules_watch_a_home_in_which_the_model_takes_a_flapping_sensor_for_movement() {
+    let mut street = still_home("low", 0.0);
+    // The first changes count as movement, and the sensor goes on for longer than the rule allows.
+    for change in 0..7 * 60 * 60 {
+        street.wait_s(1);
+        street.sends("d1", "contact", f64::from(change % 2));
+    }
     assert_eq!(street.cases(), ["inactivity open"]);
 }

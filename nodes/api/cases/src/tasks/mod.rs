@@ -90,7 +90,7 @@ async fn step(api: &PeopleApi, request: StepTaskRequest) -> Result<api::Task, St
             return Err(Status::invalid_argument("a note goes with an outcome or postpone"));
         }
         (None, "postpone") if !answer.is_empty() => {
-            let agreed = api.replica.until_level(|it| it >= state::Level::V2).await;
+            let agreed = api.replica.until_upgraded().await;
             agreed.map_err(|error| authorization::status::from_raft(&error))?;
             TaskStep::PostponeWithNote(answer)
         }

@@ -141,6 +141,21 @@ impl Models for ModelsService {
     }
 }
 
+fn detector_of(alert: &models::Alert) -> Option<scores::Detector> {
+    (alert.ask_score.is_some() || alert.replaces_rules).then(|| scores::Detector {
+        kind: alert.kind.clone(),
+        ring_score: alert.min_score,
+        replaces_rules: alert.replaces_rules,
+    })
+}
+
+fn command_for(push: ModelPush) -> Command {
+    match push.record.detector.clone() {
+        Some(detector) => Command::PushDetector(Box::new(push), detector),
+        None => Command::PushModel(Box::new(push)),
+    }
+}
+
 /// Validates a package, makes it durable on a quorum, names it in the registry and waits for the word
 /// of the nodes.
 pub(crate) async fn register(
@@ -178,19 +193,10 @@ pub(crate) async fn register(
         view: manifest.view.clone(),
         features: manifest.features.clone(),
         author,
-        detector: manifest
-            .alert
-            .as_ref()
-            .filter(|it| it.ask_score.is_some() || it.replaces_rules)
-            .map(|it| scores::Detector {
-                kind: it.kind.clone(),
-                ring_score: it.min_score,
-                replaces_rules: it.replaces_rules,
-            }),
+        detector: manifest.alert.as_ref().and_then(detector_of),
     };
     if record.detector.is_some() {
-        let known = inference.replica.until_level(|it| it >= state::Level::V2).await;
-        known.map_err(|error| from_raft(&error))?;
+        inference.replica.until_upgraded().await.map_err(|error| from_raft(&error))?;
     }
     check_space(inference, &record)?;
     let estimate = estimate_view(inference, new_view.as_deref(), &record.author).await?;
@@ -216,12 +222,7 @@ pub(crate) async fn register(
         // The model is bound to it when it is pushed.
         propose(inference, &push_command(inference, text, record.author.clone()).await?).await?;
     }
-    let push = Box::new(ModelPush { record: record.clone(), gates });
-    let command = match record.detector.clone() {
-        Some(detector) => Command::PushDetector(push, detector),
-        None => Command::PushModel(push),
-    };
-    propose(inference, &command).await?;
+    propose(inference, &command_for(ModelPush { record: record.clone(), gates })).await?;
     validated(inference, &name, &version, None).await?;
     let pushed = describe(inference, &name, &version, Detail::Line)
         .ok_or_else(|| Status::unavailable("registered; this node is still catching up"))?;

@@ -18,7 +18,6 @@ use schema::EntityKind;
 use scores::{Capture, CapturedRow};
 use serving::{Given, Loaded, Routed, SentColumn, ServingError};
 use sha2::{Digest as _, Sha256};
-use state::Level;
 use std::sync::Arc;
 use std::time::Instant;
 use tonic::{Request, Status};
@@ -58,7 +57,7 @@ async fn prepare(inference: &Inference, request: &DecideRequest) -> Result<Captu
     if request.events.len() > limit {
         return Err(ErrorCode::RequestTooLarge.status(format!("it may have {limit} events")));
     }
-    let is_known = inference.replica.until_level(|level| level >= Level::V2).await;
+    let is_known = inference.replica.until_upgraded().await;
     is_known.map_err(|error| from_raft(&error))?;
     let entity = if request.entity.is_empty() { &first.device_id } else { &request.entity };
     let capture = {

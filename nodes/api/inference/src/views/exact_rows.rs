@@ -7,7 +7,7 @@ use crate::Inference;
 use authorization::status::from_raft;
 use features::{Aggregate, FeatureDef, FeatureView, Source};
 use raft::ReadLevel;
-use state::{Command, Level};
+use state::Command;
 use tonic::Status;
 
 macro_rules! shipped_views {
@@ -30,7 +30,7 @@ pub(crate) async fn push_command(
     let has_new_terms =
         |it: &FeatureDef| matches!(&it.source, Source::Expression(it) if it.has_new_terms());
     if view.definitions().iter().any(has_new_terms) {
-        replica.until_level(|level| level >= Level::V2).await.map_err(|error| from_raft(&error))?;
+        replica.until_upgraded().await.map_err(|error| from_raft(&error))?;
     }
     let keys = [
         leaves_limit_open(&view).then_some("exact_rows"),

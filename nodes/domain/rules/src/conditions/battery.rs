@@ -125,8 +125,8 @@ impl Conditions {
         let spot = Spot::Device(sight.device);
         if battery as u8 > device.battery() as u8 {
             let grades = self.plan.grades;
-            let is_critical =
-                battery == Battery::Critical && !self.is_routine_device(sight.device, registers);
+            let is_critical = battery == Battery::Critical
+                && !super::can_wait::is_routine_device(self, sight.device, registers);
             let grade = if is_critical { grades.battery_critical } else { grades.battery_low };
             let left = days.map_or_else(String::new, |days| format!(", {days} days are left"));
             let what = What::Fire {

@@ -13,37 +13,39 @@ const ROUTINE: [Kind; 4] = [Kind::Door, Kind::Contact, Kind::Motion, Kind::Bed];
 /// Whether a finding is a minor one of time out of bed, a closed door, wandering, a flapping sensor or a battery.
 pub fn can_wait(conditions: &Conditions, verdict: &Verdict) -> bool {
     matches!(verdict.what, What::Fire { severity: Severity::Minor, .. })
-        && conditions.kind_can_wait(&verdict.alert)
+        && kind_can_wait(conditions, &verdict.alert)
 }
 
-impl Conditions {
-    pub fn kind_can_wait(&self, alert: &str) -> bool {
-        let plan = &self.plan;
-        let beds = plan.nights.iter().filter(|it| it.kind == Kind::Bed).map(|it| &*it.alert);
-        let mut kinds = beds
-            .chain(plan.bed_exit.iter().map(|it| &*it.0))
-            .chain(plan.idle.iter().filter(|it| it.only_door).map(|it| &*it.alert))
-            .chain(plan.wandering.iter().map(|it| it.alert.as_str()))
-            .chain([FLAPPING, &*plan.words.battery]);
-        self.kept.signs.is_enabled && kinds.any(|it| it == alert)
-    }
+pub fn kind_can_wait(conditions: &Conditions, alert: &str) -> bool {
+    let plan = &conditions.plan;
+    let beds = plan.nights.iter().filter(|it| it.kind == Kind::Bed).map(|it| &*it.alert);
+    let mut kinds = beds
+        .chain(plan.bed_exit.iter().map(|it| &*it.0))
+        .chain(plan.idle.iter().filter(|it| it.only_door).map(|it| &*it.alert))
+        .chain(plan.wandering.iter().map(|it| it.alert.as_str()))
+        .chain([FLAPPING, &*plan.words.battery]);
+    conditions.kept.signs.is_enabled && kinds.any(|it| it == alert)
+}
 
-    /// A detector that flaps cannot be believed, which is a fault.
-    pub(super) fn flapping_alert(&self, kind: u8) -> Arc<str> {
-        let is_minor = self.plan.grades.fault.severity == Severity::Minor;
-        if self.kept.signs.is_enabled && is_minor && ROUTINE.map(Kind::code).contains(&kind) {
-            FLAPPING.into()
-        } else {
-            Arc::clone(&self.plan.words.fault)
-        }
+/// A detector that flaps cannot be believed, which is a fault.
+pub(super) fn flapping_alert(conditions: &Conditions, kind: u8) -> Arc<str> {
+    let is_minor = conditions.plan.grades.fault.severity == Severity::Minor;
+    if conditions.kept.signs.is_enabled && is_minor && ROUTINE.map(Kind::code).contains(&kind) {
+        FLAPPING.into()
+    } else {
+        Arc::clone(&conditions.plan.words.fault)
     }
+}
 
-    /// Whether a device's empty battery is no graver than a weak one, unless the rules call that critical.
-    /// A mat may be all that knows of a sleeper.
-    pub(super) fn is_routine_device(&self, slot: u32, registers: Directory<'_>) -> bool {
-        let kind = registers.rows.text("device", registers.device(slot), "kind").map(device_kind);
-        self.kept.signs.is_enabled
-            && self.plan.grades.battery_critical.severity != Severity::Critical
-            && ROUTINE.iter().any(|it| *it != Kind::Bed && Some(it.as_str()) == kind)
-    }
+/// Whether a device's empty battery is no graver than a weak one, unless the rules call that critical.
+/// A mat may be all that knows of a sleeper.
+pub(super) fn is_routine_device(
+    conditions: &Conditions,
+    slot: u32,
+    registers: Directory<'_>,
+) -> bool {
+    let kind = registers.rows.text("device", registers.device(slot), "kind").map(device_kind);
+    conditions.kept.signs.is_enabled
+        && conditions.plan.grades.battery_critical.severity != Severity::Critical
+        && ROUTINE.iter().any(|it| *it != Kind::Bed && Some(it.as_str()) == kind)
 }

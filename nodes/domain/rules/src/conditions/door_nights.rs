@@ -102,74 +102,78 @@ impl DoorNights {
     }
 }
 
-impl Conditions {
-    fn dawn_of(&self, at: u32) -> Option<u32> {
-        let (hours, at_us) = (&self.plan.hours, tick::to_us(at));
-        hours.is_night(at_us).then(|| tick::floor(hours.dawn(at_us)))
-    }
+fn dawn_of(conditions: &Conditions, at: u32) -> Option<u32> {
+    let (hours, at_us) = (&conditions.plan.hours, tick::to_us(at));
+    hours.is_night(at_us).then(|| tick::floor(hours.dawn(at_us)))
+}
 
-    /// How long outings usually last in the nights before that of a door.
-    pub(super) fn usual_outing_us(&self, slot: u32, door: u32) -> i64 {
-        let nights = self.kept.door_nights.homes.get(&slot).zip(self.dawn_of(door));
-        i64::from(nights.map_or(0, |(it, dawn)| it.usual(dawn, |night| night.away))) * tick::TICK_US
-    }
+/// How long outings usually last in the nights before that of a door.
+pub(super) fn usual_outing_us(conditions: &Conditions, slot: u32, door: u32) -> i64 {
+    let nights = conditions.kept.door_nights.homes.get(&slot).zip(dawn_of(conditions, door));
+    i64::from(nights.map_or(0, |(it, dawn)| it.usual(dawn, |night| night.away))) * tick::TICK_US
+}
 
-    /// Learns from a use of the door or from somebody's presence, which the home `before` has not taken in yet.
-    pub(super) fn note_door_or_presence(
-        &mut self,
-        slot: u32,
-        sight: &Sight<'_>,
-        before: &Home,
-        out: &mut Vec<Verdict>,
-    ) {
-        if !self.kept.signs.is_enabled || sight.kind == Kind::Steps {
-            return;
-        }
-        let at = tick::floor(sight.at_us.min(sight.now_us)).max(1);
-        if at > before.door
-            && self.kept.door_nights.is_out(slot, before)
-            && let Some(dawn) = self.dawn_of(before.door)
-        {
-            let nights = self.kept.door_nights.homes.entry(slot).or_default();
-            nights.change(dawn, |night| night.away = night.away.max(at - before.door));
-        }
-        if sight.kind != Kind::Door {
-            self.kept.door_nights.note_indoors(slot, at);
-        } else if sight.value > 0
-            && let Some(dawn) = self.dawn_of(at)
-        {
-            out.extend(self.count_door(slot, sight, at, dawn));
-        }
+/// Learns from a use of the door or from somebody's presence, which the home `before` has not taken in yet.
+pub(super) fn note_door_or_presence(
+    conditions: &mut Conditions,
+    slot: u32,
+    sight: &Sight<'_>,
+    before: &Home,
+    out: &mut Vec<Verdict>,
+) {
+    if !conditions.kept.signs.is_enabled || sight.kind == Kind::Steps {
+        return;
     }
+    let at = tick::floor(sight.at_us.min(sight.now_us)).max(1);
+    if at > before.door
+        && conditions.kept.door_nights.is_out(slot, before)
+        && let Some(dawn) = dawn_of(conditions, before.door)
+    {
+        let nights = conditions.kept.door_nights.homes.entry(slot).or_default();
+        nights.change(dawn, |night| night.away = night.away.max(at - before.door));
+    }
+    if sight.kind != Kind::Door {
+        conditions.kept.door_nights.note_indoors(slot, at);
+    } else if sight.value > 0
+        && let Some(dawn) = dawn_of(conditions, at)
+    {
+        out.extend(count_door(conditions, slot, sight, at, dawn));
+    }
+}
 
-    /// Counts a use of the door at night. Returns the finding of wandering, once a night.
-    fn count_door(&mut self, slot: u32, sight: &Sight<'_>, at: u32, dawn: u32) -> Option<Verdict> {
-        let (plan, is_old) = (Arc::clone(&self.plan), self.is_old(sight));
-        let known_us = tick::to_us(at) - tick::to_us(self.kept.homes.get(slot as usize)?.since);
-        let home = self.kept.door_nights.homes.entry(slot).or_default();
-        if home.uses.len() < USES_MAX && !home.uses.contains(&at) {
-            home.uses.push(at);
-        }
-        home.uses.retain(|it| it.abs_diff(at) <= HOUR);
-        let uses = home.uses.len() as u32;
-        home.change(dawn, |night| night.uses = night.uses.max(uses));
-        let (rule, usual) = (plan.wandering.as_ref()?, home.usual(dawn, |night| night.uses));
-        let is_unusual = uses >= rule.count
-            && f64::from(uses) > rule.habit_times * f64::from(usual)
-            && known_us >= i64::from(rule.known_days) * DAY_US;
-        if is_old || !is_unusual || std::mem::replace(&mut home.wandered, dawn) == dawn {
-            return None;
-        }
-        let what = What::Fire {
-            severity: Severity::Minor,
-            level: RESIDENT_ONLY,
-            event_us: sight.at_us,
-            evidence: vec![sight.id.to_owned()],
-            devices: vec![sight.device],
-            reason: format!(
-                "the front door was used {uses} times in an hour; {usual} are usual at night"
-            ),
-        };
-        Some(Verdict { alert: rule.alert.as_str().into(), spot: Spot::Place(sight.place), what })
+/// Counts a use of the door at night. Returns the finding of wandering, once a night.
+fn count_door(
+    conditions: &mut Conditions,
+    slot: u32,
+    sight: &Sight<'_>,
+    at: u32,
+    dawn: u32,
+) -> Option<Verdict> {
+    let (plan, is_old) = (Arc::clone(&conditions.plan), conditions.is_old(sight));
+    let known_us = tick::to_us(at) - tick::to_us(conditions.kept.homes.get(slot as usize)?.since);
+    let home = conditions.kept.door_nights.homes.entry(slot).or_default();
+    if home.uses.len() < USES_MAX && !home.uses.contains(&at) {
+        home.uses.push(at);
     }
+    home.uses.retain(|it| it.abs_diff(at) <= HOUR);
+    let uses = home.uses.len() as u32;
+    home.change(dawn, |night| night.uses = night.uses.max(uses));
+    let (rule, usual) = (plan.wandering.as_ref()?, home.usual(dawn, |night| night.uses));
+    let is_unusual = uses >= rule.count
+        && f64::from(uses) > rule.habit_times * f64::from(usual)
+        && known_us >= i64::from(rule.known_days) * DAY_US;
+    if is_old || !is_unusual || std::mem::replace(&mut home.wandered, dawn) == dawn {
+        return None;
+    }
+    let what = What::Fire {
+        severity: Severity::Minor,
+        level: RESIDENT_ONLY,
+        event_us: sight.at_us,
+        evidence: vec![sight.id.to_owned()],
+        devices: vec![sight.device],
+        reason: format!(
+            "the front door was used {uses} times in an hour; {usual} are usual at night"
+        ),
+    };
+    Some(Verdict { alert: rule.alert.as_str().into(), spot: Spot::Place(sight.place), what })
 }

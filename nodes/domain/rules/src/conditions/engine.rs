@@ -1,18 +1,18 @@
 //! The engine: events and the log's clock in, verdicts out.
 
 use super::bits::Bits;
+use super::can_wait::flapping_alert;
 use super::device::Life;
 use super::flapping::{Flap, Turned, number_of};
 use super::groups::{Group, Groups};
 use super::kept::{Kept, Timer};
 use super::outage::NotBefore;
-use super::outings;
 use super::plan::{ClassPlan, Plan};
 use super::previous::Previous;
 use super::sight::{PlaceId, Sight};
-use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use super::wheel::Wheel;
+use super::{outings, tick, yielded};
 use crate::set::Rules;
 use imbl::OrdMap;
 use registers::Directory;
@@ -174,7 +174,7 @@ impl Conditions {
                         self.look_at_still((home, rule, closed), registers, out);
                     }
                     Timer::Yielded(home, rule) => {
-                        self.look_at_yielded(home, rule, registers, out);
+                        yielded::look_at_yielded(self, home, rule, registers, out);
                     }
                     Timer::Out(home, rule, since) => {
                         self.miss_outside((home, rule, since), registers, out);
@@ -327,7 +327,7 @@ impl Conditions {
                     flap_plan.within_us / 1_000_000
                 ),
             };
-            let alert = self.flapping_alert(sight.kind.code());
+            let alert = flapping_alert(self, sight.kind.code());
             out.push(Verdict { alert, spot: Spot::Device(sight.device), what });
         }
         is_muted
@@ -337,7 +337,7 @@ impl Conditions {
     pub(super) fn look_at_flap(&mut self, device: u32, kind: u8, out: &mut Vec<Verdict>) {
         let Some(flap) = self.kept.flaps.remove((device, kind)) else { return };
         if flap.is_faulty && !self.kept.flaps.of(device).any(|(_, other)| other.is_faulty) {
-            let alert = self.flapping_alert(kind);
+            let alert = flapping_alert(self, kind);
             out.push(Verdict { alert, spot: Spot::Device(device), what: What::Over });
         }
     }

@@ -29,9 +29,10 @@ pub struct Idle {
     pub raised_us: i64,
 }
 
-/// Whether an event is somebody's movement.
-pub fn is_movement(kind: Kind, is_positive: bool) -> bool {
-    is_positive || matches!(kind, Kind::Door | Kind::Contact | Kind::Bed)
+/// Whether an event, with its value in millionths, is somebody's movement. Of water, 1 is use and more is a leak.
+pub fn is_movement(conditions: &Conditions, kind: Kind, value: i64) -> bool {
+    let is_leak = kind == Kind::Water && value > 1_000_000 && conditions.kept.signs.is_enabled;
+    (value > 0 && !is_leak) || matches!(kind, Kind::Door | Kind::Contact | Kind::Bed)
 }
 
 /// A movement ends what was still until now: habit, as far as it was a habit. Beside it when the silence of
@@ -75,7 +76,8 @@ impl Conditions {
         registers: Directory<'_>,
         out: &mut Vec<Verdict>,
     ) {
-        let Some(slot) = sight.place.as_home().filter(|_| is_movement(sight.kind, sight.value > 0))
+        let Some(slot) =
+            sight.place.as_home().filter(|_| is_movement(self, sight.kind, sight.value))
         else {
             return;
         };
@@ -120,7 +122,7 @@ impl Conditions {
         if is_first || before.told & IDLE_BITS != 0 {
             self.ask_home(slot);
         }
-        self.note_door_or_presence(slot, sight, &before, out);
+        super::door_nights::note_door_or_presence(self, slot, sight, &before, out);
     }
 
     /// When a silence that goes on was told first.

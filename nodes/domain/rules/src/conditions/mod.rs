@@ -59,7 +59,7 @@ mod yielded;
 
 pub use alarms::{Alarm, alarm_of, is_muted, revoke_late_alarm};
 pub use body_sensors::{Signal, WearerChange};
-pub use can_wait::can_wait;
+pub use can_wait::{can_wait, kind_can_wait};
 pub use clock::{CENTRE, is_replay};
 pub use data_faults::{check_data, check_reader, has_unread_samples};
 pub use detectors::{check_own_kind, report_unread};

@@ -55,7 +55,7 @@ struct Waits {
 
 impl Conditions {
     fn waits(&self, slot: u32, outing: &OutingPlan, home: &Home) -> Waits {
-        let usual_us = self.usual_outing_us(slot, home.door) as f64;
+        let usual_us = super::door_nights::usual_outing_us(self, slot, home.door) as f64;
         let ask_us = outing.away_us.max((usual_us * outing.habit_times.unwrap_or(0.0)) as i64);
         Waits { ask_us, ring_us: outing.ring_us.unwrap_or(0).max(ask_us) }
     }

@@ -18,20 +18,18 @@ pub fn yield_stillness(conditions: &mut Conditions, slot: u32, alert: &str) {
     }
 }
 
-impl Conditions {
-    pub(super) fn look_at_yielded(
-        &mut self,
-        slot: u32,
-        rule: u8,
-        registers: Directory<'_>,
-        out: &mut Vec<Verdict>,
-    ) {
-        let is_still = self.kept.idle.contains_key(&(slot, rule));
-        let home = self.kept.homes.get(slot as usize).filter(|_| is_still);
-        if let Some(due) = home.and_then(|home| self.due_anew(slot, rule, home.moved))
-            && let Some(later) = self.fire_if_still(slot, rule, due, registers, out)
-        {
-            self.kept.timers.insert(tick::to_us(later), Timer::Yielded(slot, rule));
-        }
+pub(super) fn look_at_yielded(
+    conditions: &mut Conditions,
+    slot: u32,
+    rule: u8,
+    registers: Directory<'_>,
+    out: &mut Vec<Verdict>,
+) {
+    let is_still = conditions.kept.idle.contains_key(&(slot, rule));
+    let home = conditions.kept.homes.get(slot as usize).filter(|_| is_still);
+    if let Some(due) = home.and_then(|home| conditions.due_anew(slot, rule, home.moved))
+        && let Some(later) = conditions.fire_if_still(slot, rule, due, registers, out)
+    {
+        conditions.kept.timers.insert(tick::to_us(later), Timer::Yielded(slot, rule));
     }
 }

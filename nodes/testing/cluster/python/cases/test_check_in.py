@@ -17,6 +17,7 @@ from launcher import until
 from mosquitto import mosquitto
 from notice_receivers import HOOK_KEY, SECRET, Gateways
 from secure_cluster import secure_cluster, token_of
+from small_models import activate, stillness_model
 
 TOKEN, STAFF, HOMES = "0123456789abcdef", "19900000099", 12
 CHANNELS = """
@@ -80,6 +81,12 @@ class Site:
     def send(self, device, kind, **more):
         self.api.http("POST /v1/events", sos(device) | {"kind": kind} | more)
 
+    def still(self, home, score=0.9):
+        """Has the model of stillness give a home this score."""
+        self.send(f"d{home}", "humidity", value=100 * score)
+        stored = f"SELECT arg_max(score, log_index) AS score FROM score WHERE entity = 'w{home}'"
+        until(lambda: self.secure.sql(stored) == [{"score": pytest.approx(score)}], "it is scored", WITHIN_S)
+
     def case(self, home, is_so=lambda _: True):
         def find():
             found = (it for it in self.api("Alerts/List").alerts if it.dwelling_id == f"w{home}" and is_so(it))
@@ -119,6 +126,7 @@ def site(tmp_path_factory):
         phones |= {f"son{it}": son(it) for it in homes if it not in ("05", "06")} | {"centre": STAFF}
         for key, phone in phones.items():
             api("People/SetIdentity", key=key, phones=[phone])
+        activate(secure, stillness_model(folder, "still"), api.account("sam", "data_scientist").login)
     with ExitStack() as stack:
         gateways = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Gateways))
         gateways.sent, gateways.refusals = [], {}
@@ -134,7 +142,7 @@ def site(tmp_path_factory):
 
 def test_picking_up_is_no_answer_and_the_first_key_closes_the_case(site):
     site.policy()
-    site.send("d00", "inactivity.alarm")
+    site.still("00")
     call = site.sent(action="IvrCall", CalledNumber=own("00"))
     assert (call["MenuKeyMap.1.Key"], call["MenuKeyMap.1.Code"], call["StartCode"]) == ("1", "T2", "T1")
     assert len(call["OutId"]) <= 15
@@ -153,7 +161,7 @@ def test_picking_up_is_no_answer_and_the_first_key_closes_the_case(site):
 
 def test_the_second_key_at_any_gateway_rings_at_once(site):
     site.policy()
-    site.send("d11", "inactivity.alarm")
+    site.still("11")
     reference = site.sent(to=own("11"))["ref"]
     site.report("voice", {"ref": reference, "status": 7})
     assert site.case("11").told[0].receipt == "picked_up"
@@ -164,10 +172,10 @@ def test_the_second_key_at_any_gateway_rings_at_once(site):
 
 def test_a_number_over_its_limit_is_not_called(site):
     site.policy(more="call_limits = [{ calls = 1, within_s = 86400 }]")
-    site.send("d01", "inactivity.alarm")
+    site.still("01")
     site.report("ivr", [{"out_id": site.sent(CalledNumber=own("01"))["OutId"], "dtmf": "1"}])
-    site.send("d01", "inactivity.alarm", value=0)
-    site.send("d01", "inactivity.alarm")
+    site.still("01", score=0.0)
+    site.still("01")
     site.case("01", lambda it: it.check_in.asking == "family")
     assert len([it for it in site.gateways.sent if it.get("CalledNumber") == own("01")]) == 1
 
@@ -177,7 +185,7 @@ def test_the_first_number_that_can_be_dialled_is_called_although_the_lines_are_b
     site.api("People/SetIdentity", key="r02", phones=["55550001", "057155550002", own("02")])
     refusals = {"057155550002": ["isv.MOBILE_NUMBER_ILLEGAL"] * 3, own("02"): ["isp.SYSTEM_ERROR"] * 2}
     site.gateways.refusals.update(refusals)
-    site.send("d02", "inactivity.alarm")
+    site.still("02")
     site.sent(CalledNumber=own("02"))
     assert not any(refusals.values()) and "55550001" not in [it.get("CalledNumber") for it in site.gateways.sent]
     assert site.case("02").check_in.asking == "resident"
@@ -192,7 +200,7 @@ def test_a_watch_is_asked_by_mqtt_and_answers_with_an_event(site):
             threading.Thread(target=lambda: [messages.put(it) for it in watch.stdout], daemon=True).start()
             until(lambda: site.api("Cluster/TestChannel", name="watch", to="watch03").delivered, "it has subscribed")
             messages.get(timeout=WITHIN_S)
-            site.send("d03", "inactivity.alarm")
+            site.still("03")
             assert json.loads(messages.get(timeout=WITHIN_S))["kind"] == "inactivity"
         finally:
             watch.kill()
@@ -202,7 +210,7 @@ def test_a_watch_is_asked_by_mqtt_and_answers_with_an_event(site):
 
 def test_a_relative_answers_by_a_link_that_nobody_can_guess(site):
     site.policy()
-    site.send("d04", "inactivity.alarm")
+    site.still("04")
     message = site.sent(PhoneNumbers=son("04"))
     assert message["kind"] == "长时间无活动（平安确认）"
     link = f"/check-in/{message['code']}"
@@ -221,7 +229,7 @@ def test_a_relative_answers_by_a_link_that_nobody_can_guess(site):
 def test_where_nobody_can_be_asked_the_staff_hear_without_waiting(site, home):
     """The watch of w06 is not connected."""
     site.policy()
-    site.send(f"d{home}", "inactivity.alarm")
+    site.still(home)
     case = site.case(home, lambda it: it.turn > 1)
     assert case.rings and case.check_in.result == "unreachable"
     site.sent(link=f"https://desk.example/#/desk/{case.alert_id}")
@@ -267,7 +275,7 @@ def test_the_case_shows_the_key_holder_and_hides_what_is_above_the_role(site):
 
 def test_no_answer_rings_in_time_although_the_leader_dies(site):
     site.policy(resident_s=8, family_s=4)
-    site.send("d10", "inactivity.alarm")
+    site.still("10")
     call = site.sent(CalledNumber=own("10"))
     case = site.case("10", lambda it: it.told[0].reached_us)
     leader = site.api("Cluster/Status").leader_id - 1
