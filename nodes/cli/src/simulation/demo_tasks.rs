@@ -1,4 +1,4 @@
-//! Field work for the demo's console: a repair and a home that wait, and fall risks that a caseworker has checked.
+//! Field work for the demo's console: a battery and a home that wait, and fall risks that a caseworker has checked.
 
 use super::demo_scores::{WATCH, append, reading};
 use client::{Client, rpc};

@@ -161,7 +161,8 @@ def test_every_report_renders(run, district, tmp_path):
         assert table, name
         filled += len(table) > 1
     # A day without a hazard leaves the reports on alerts empty.
-    assert filled >= len(reports) * 2 // 3, "most reports have rows on loaded data"
+    can_fill = set(reports) - {"false-cases", "case-thresholds"}
+    assert filled >= len(can_fill) * 2 // 3, "most reports have rows on loaded data"
 
 
 def test_a_report_to_standard_output(run, district):

@@ -20,7 +20,7 @@ def test_the_demo_has_check_ins_outcomes_and_open_tasks(tmp_path):
             while "Ctrl-C" not in printed and (line := demo.stdout.readline()):
                 printed += line
             assert "I am well" in printed and "nobody answers" in printed and "Ctrl-C" in printed, printed
-            wanted = {"device_repair", "home_hazard", "fall_prevention"}
+            wanted = {"home_signs", "home_hazard", "fall_prevention"}
             until(lambda: wanted <= column("SELECT kind FROM task WHERE state = 'open'"), "the open tasks")
             assert column("SELECT count(*) FROM v_score_outcome WHERE model = 'fall_risk'") == {12}
         finally:

@@ -1,4 +1,4 @@
-"""Every command, option, column, metric, key, route, report and protocol field of version 1.1 is still offered."""
+"""The commands, options, columns, metrics, keys, routes, reports and protocol fields of 1.1 are still offered."""
 
 import gzip
 import json
@@ -12,6 +12,8 @@ pytestmark = pytest.mark.always
 
 LISTED = REPOSITORY / "nodes/testing/released/0eb85b17/interfaces.txt.gz"
 RELEASED = set(gzip.decompress(LISTED.read_bytes()).decode().splitlines())
+# Each has its upgrade step in CHANGELOG.md.
+REMOVED = ["command cluster take-shipped --check-in", "command rules show --suggested"]
 
 
 def released(kind):
@@ -65,4 +67,4 @@ def test_nothing_that_was_released_is_missing(tmp_path):
     finally:
         dev.stop()
     offered.update(commands(), keys(tmp_path / "node1/node.toml"), protocol(REPOSITORY / "nodes/api/proto"))
-    assert sorted(RELEASED - offered) == []
+    assert sorted(RELEASED - offered) == REMOVED
