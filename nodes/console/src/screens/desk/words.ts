@@ -16,7 +16,6 @@ export const KINDS = {
   water_leak: t("漏水", "Water leak"), tamper: t("设备被拆", "Device tampered with"),
   device_offline: t("设备离线", "Device offline"), device_fault: t("设备故障", "Device fault"),
   flapping: t("传感器反复跳变", "A sensor keeps changing"),
-  flapping: t("传感器反复跳变", "A sensor keeps changing"),
   battery_low: t("电量低", "Battery low"), battery_critical: t("电量将尽", "Battery nearly empty"),
   end_of_life: t("到期更换", "End of life"), outage: t("停电断网", "Outage"), drill: t("演练", "Drill"),
 };
