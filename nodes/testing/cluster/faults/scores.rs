@@ -35,7 +35,7 @@ fn reading(home: u64, percent: f64) -> Event {
 /// The shipped model, changed so that gas alone opens a case.
 fn write_package(to: &Path) {
     let zoo = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../models/zoo");
-    models::Package::read_dir(zoo.join(MODEL)).unwrap().write_dir(to).unwrap();
+    models::Package::read_dir(zoo.join("home_hazard_4")).unwrap().write_dir(to).unwrap();
     let file = to.join("manifest.toml");
     let mut manifest: toml::Table = std::fs::read_to_string(&file).unwrap().parse().unwrap();
     let alert: toml::Table =
@@ -68,8 +68,8 @@ impl Scores {
         write_package(&package);
         for words in [
             &["push", package.to_str().unwrap(), "--author", "li"][..],
-            &["approve", MODEL, "1", "--actor", "wang"],
-            &["activate", MODEL, "1", "--actor", "wang"],
+            &["approve", MODEL, "4", "--actor", "wang"],
+            &["activate", MODEL, "4", "--actor", "wang"],
         ] {
             let mut command = std::process::Command::new(launcher::program());
             let output =
