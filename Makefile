@@ -9,7 +9,6 @@ VENV := $(CURDIR)/.native/venv-all
 # KServe's, MLServer's and Feast's clients, whose needs clash with the others'.
 CLIENTS := $(CURDIR)/.native/venv-clients
 SUPERSET := $(CURDIR)/.native/venv-superset
-AUTO_ETS := $(CURDIR)/.native/rivals/forecast
 SPLINK := $(CURDIR)/.native/rivals/linkage
 TREE_PEERS := $(CURDIR)/.native/rivals/trees
 TARGET := $(if $(CARGO_TARGET_DIR),$(CARGO_TARGET_DIR),target)
@@ -58,7 +57,6 @@ $(VENV)/.ready: deploy/python/requirements.txt
 $(CLIENTS)/.ready: deploy/python/requirements-clients.txt
 .native/venv/.ready $(CLIENTS)/.ready: PIP_OPTIONS := --no-deps
 $(SPLINK)/.ready: deploy/peers/linkage.txt
-$(AUTO_ETS)/.ready: deploy/peers/forecast.txt
 $(TREE_PEERS)/.ready: deploy/peers/trees.txt
 $(SUPERSET)/.ready: deploy/python/requirements-superset.txt
 %/.ready:
@@ -278,7 +276,7 @@ MEASURE := _RJEM_MALLOC_CONF=thp:always,metadata_thp:auto HEARTH_BIN=$(HEARTH_RE
 	HEARTH_RIVALS=$(CURDIR)/.native/rivals PATH="$$PATH:/usr/sbin:$(PEERS)/usr/bin:$(PEERS)/usr/sbin" \
 	$(VENV)/bin/python benches/figures.py --rust "$(CARGO) bench $(BENCHES) --" --args="$(ARGS)"
 
-benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(AUTO_ETS)/.ready $(TREE_PEERS)/.ready
+benchmarks: native $(VENV)/.ready $(SPLINK)/.ready $(TREE_PEERS)/.ready
 	@deploy/peers/fetch
 	@deploy/peers/fetch-serving
 	@$(CARGO) build --release $(BENCHES) --bin hearth

@@ -322,19 +322,19 @@ def event_kinds() -> Page:
                 ((code(kind), *rest, notes[kind]) for kind, *rest in (line.split("\t") for line in lines)))
 
 
-def current_model_views() -> list[Path]:
-    """The newest version of each view in the zoo."""
-    paths = sorted(ROOT.glob("models/zoo/*/view.toml"))
-    newest = {toml(it)["name"]: it for it in sorted(paths, key=lambda it: toml(it)["version"])}
+def current_views() -> list[Path]:
+    """The newest version of each view: those of `features/views`, then those of the zoo."""
+    paths = [*ROOT.glob("features/views/*.toml"), *ROOT.glob("models/zoo/*/view.toml")]
+    newest = {toml(it)["name"]: it for it in sorted(paths, key=lambda it: (toml(it)["version"], it))}
     return sorted(newest.values())
 
 
 def built_in_features() -> Page:
     """Built-in features"""
-    yield ("Every cluster has the [feature views](feature-views.md) of `features/views`. The others come with the "
-           "default version of a [shipped model](shipped-models.md), and supersede a view of the same name. Any other "
-           "version has its view in its package, as `view.toml`.")
-    for path in [*sorted(ROOT.glob("features/views/*.toml")), *current_model_views()]:
+    yield ("This page has the newest version of each [feature view](feature-views.md). Every cluster has the views of "
+           "[features/views](../../features/views). The others come with a [shipped model](shipped-models.md), and "
+           "supersede a view of the same name. A package's `view.toml` has the view of any other version.")
+    for path in current_views():
         view, file = toml(path), path.relative_to(ROOT)
         yield f"## {view['name']}, version {view['version']}"
         yield f"The entity is `{view['entity']}`. The source is [{file}](../../{file})."

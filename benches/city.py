@@ -20,15 +20,13 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from functools import partial
-from http.client import OK, HTTPConnection
+from http.client import OK, HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
 
 import duckdb
 
-from benches.backups import is_ready, run
-from benches.flight import node_in, peak_bytes
-from benches.reports import SERVICES, RefusedError, settle
+from benches.flight import node_in, peak_bytes, used_ms
 
 PEOPLE = int(os.environ.get("HEARTH_PEOPLE", "5000000"))
 BALLISTA = Path(os.environ.get("HEARTH_BALLISTA_BIN", ".native/ballista/bin"))
@@ -41,6 +39,10 @@ WITHIN_S = 1800
 REPEAT_MAX_S = 15
 # Until then the executors keep the files between a query's stages, which are gigabytes for a report.
 KEEP_FILES_S = 20
+SETTLE_MAX_S = 600
+QUIET_CPU_MS = 200
+# The key and the date of each table of services.
+SERVICES = {"service_record": ("rec_id", "ts"), "meal": ("meal_id", "ts"), "visit": ("visit_id", "done_ts")}
 # Valid in both dialects. Each run has another {run}, so that no cache answers it.
 STATEMENTS = {
     "residents by district": "SELECT district, count(*) AS n FROM resident WHERE {run} > 0 GROUP BY district",
@@ -64,6 +66,46 @@ REGIONS = ("", "99", "9901")
 Rows = list[tuple[Any, ...]]
 # The median seconds and the rows of each question.
 Answers = dict[str, tuple[float, Rows]]
+
+
+class RefusedError(Exception):
+    pass
+
+
+def run(program: str, *words: object) -> str:
+    return subprocess.run([program, *map(str, words)], stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+def get(connection: HTTPConnection, path: str) -> bytes:
+    connection.request("GET", path)
+    answer = connection.getresponse()
+    text = answer.read()
+    if answer.status != OK:
+        raise RefusedError(f"{path}: {text.decode()}")
+    return text
+
+
+def is_ready(connection: HTTPConnection) -> bool:
+    try:
+        get(connection, "/readyz")
+    except (OSError, HTTPException, RefusedError):
+        connection.close()
+        return False
+    return True
+
+
+def settle(connection: HTTPConnection, pid: int) -> None:
+    """Waits until the warehouse has everything that was loaded, and the first scoring and matching are over."""
+    applied = json.loads(get(connection, "/v1/status"))["state_hash_index"]
+    while json.loads(get(connection, "/v1/status"))["recorded_index"] < applied:
+        time.sleep(0.2)
+    for _ in range(SETTLE_MAX_S):
+        before_ms = used_ms(pid)
+        time.sleep(1)
+        if used_ms(pid) - before_ms < QUIET_CPU_MS:
+            break
+    # The node may have dropped the idle connection. The next request opens another.
+    connection.close()
 
 
 @dataclass
@@ -133,7 +175,7 @@ def write_changes(district: Path, changes: Path) -> None:
     """One more day of services, a copy of the newest, and some corrected residents."""
     (changes / "tables").mkdir(parents=True)
     queries = {"resident": f"SELECT * REPLACE (NOT party AS party) FROM simulated LIMIT {CORRECTED}"}
-    for table, (key, [date, *_], _) in SERVICES.items():
+    for table, (key, date) in SERVICES.items():
         queries[table] = f"""SELECT * REPLACE ({key} || '-new' AS {key}) FROM simulated
             WHERE {date} > (SELECT max({date}) FROM simulated) - INTERVAL 1 DAY"""
     for table, sql in queries.items():

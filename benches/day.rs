@@ -13,7 +13,6 @@ use anyhow::Context as _;
 use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use client::Client;
-use config::Raft;
 use proto::hearth::{BacktestRequest, Event, StatusResponse};
 use simulate::{District, Feed, Plan};
 use std::collections::HashSet;
@@ -51,7 +50,7 @@ pub(crate) fn main() -> anyhow::Result<()> {
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-    let nodes = runtime.block_on(Trio::start(folder.path(), &Raft::default()))?;
+    let nodes = runtime.block_on(Trio::start(folder.path()))?;
     println!("{}", runtime.block_on(measure(&nodes, &plan))?);
     for when in ["while all three nodes compact the day", "run again afterwards"] {
         println!("A backtest of home_hazard, {when}, {}", runtime.block_on(backtest(&nodes))?);

@@ -17,7 +17,7 @@ from pathlib import Path
 PAGE = Path("docs/figures.md")
 # These change a workload, which its method would then not describe.
 SIZE_VARIABLES = {f"HEARTH_{name}"
-                  for name in ("PEOPLE", "HOMES", "WATCHES", "DAYS", "MINUTES", "KILLS", "FAULTS_ONLY", "OLDER")}
+                  for name in ("PEOPLE", "HOMES", "WATCHES", "MINUTES", "KILLS", "FAULTS_ONLY", "OLDER")}
 # Steal time is reported from this share on, if a benchmark has used so many ticks of 10 ms.
 STEAL_SHARE_MIN = 0.05
 TICKS_MIN = 1000
@@ -28,8 +28,9 @@ HEADER = """<!-- Written by `make bench`. Edit the methods in benches/benchmarks
 # Figures
 
 Clients, nodes and peers share the machine, and the nodes ask for huge pages. A floor is a baseline that does the least
-possible work; ratios vary less between runs than times do. Each command prints more than this page shows, and
-[the other benchmarks](../benches/README.md) only print.
+possible work. A ratio is hearth's figure divided by the other's, and varies less between runs than times do. Each
+section has the method of its figures, and says where they were measured. Its command prints more than this page shows,
+and [the other benchmarks](../benches/README.md) only print.
 """
 
 
@@ -44,8 +45,6 @@ class Benchmark:
     # A regular expression for the beginning of the printed tables and paragraphs that the page shows. A benchmark
     # without one only prints, and `make bench` leaves it out.
     show: str = ""
-    # The same for the rows that the page leaves out of those tables.
-    omit: str = ""
 
 
 def make_target(name: str, benchmark: Benchmark) -> str:
@@ -110,8 +109,7 @@ def markdown(output: list[str]) -> str:
 def excerpt(benchmark: Benchmark, figures: str) -> str:
     """The part of a benchmark's figures that the page shows."""
     blocks = (block for block in figures.split("\n\n") if re.match(f"{benchmark.show}|{STEAL}", block))
-    lines = "\n\n".join(blocks).split("\n")
-    return "\n".join(line for line in lines if not (benchmark.omit and re.match(benchmark.omit, line)))
+    return "\n\n".join(blocks)
 
 
 def measure(name: str, benchmark: Benchmark, command: list[str]) -> str:
@@ -153,8 +151,10 @@ def summary(sections: dict[str, str]) -> str:
         ours, theirs = (re.search(row[key].replace("#", r"(\d[\d.]*)"), text) for key in ("ours", "theirs"))
         if ours and theirs:
             anchor = re.sub(r"[^\w ]", "", title.lower()).replace(" ", "-")
+            # The figures are rounded, so a third digit would differ from the ratio in the section.
+            ratio = float(f"{float(ours[1]) / float(theirs[1]):.2g}")
             lines.append(f"| [{row['job']}](#{anchor}) | {ours[1]} {row['unit']} | {row['peer']}: {theirs[1]} "
-                         f"| {float(ours[1]) / float(theirs[1]):.3g} |")
+                         f"| {ratio:g} |")
     return "\n".join([*lines, ""])
 
 

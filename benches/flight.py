@@ -73,24 +73,18 @@ def peer_of(file: Path) -> Iterator[flight.FlightClient]:
 
 
 @contextmanager
-def nodes_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[list[dict]]:
-    """Gives their addresses and their processes."""
+def node_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[dict]:
+    """Gives its addresses and its process."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
-    words = ["dev", *flags, "--dir", str(folder), "--base-port", str(port)]
+    words = ["dev", "--nodes", "1", *flags, "--dir", str(folder), "--base-port", str(port)]
     with subprocess.Popen([program, *words], stdout=subprocess.PIPE) as dev:
         try:
             assert dev.stdout
-            yield json.loads(dev.stdout.readline())["nodes"]
+            yield json.loads(dev.stdout.readline())["nodes"][0]
         finally:
             dev.terminate()
-
-
-@contextmanager
-def node_in(program: str, folder: Path, flags: tuple[str, ...]) -> Iterator[dict]:
-    with nodes_in(program, folder, ("--nodes", "1", *flags)) as (node,):
-        yield node
 
 
 @contextmanager

@@ -3,7 +3,6 @@
 //! `HEARTH_BENCH` selects one. It is a variable because the arguments belong to the benchmark, and because the
 //! helper processes that a benchmark starts from this program inherit it. `make bench` sets it.
 
-mod apply;
 mod day;
 mod first_load;
 mod import;
@@ -11,12 +10,10 @@ mod linkage;
 mod memory;
 mod model_run;
 mod peers;
-mod recall;
 mod restart;
 mod round_trip;
 mod serving;
 mod soak;
-mod stalls;
 mod stream;
 mod support;
 mod trees;
@@ -25,7 +22,6 @@ mod vector_read;
 #[expect(clippy::disallowed_methods, reason = "the environment selects the benchmark")]
 fn main() -> anyhow::Result<()> {
     match std::env::var("HEARTH_BENCH").unwrap_or_default().as_str() {
-        "apply" => apply::main()?,
         "day" => day::main()?,
         "first_load" => first_load::main()?,
         "import" => import::main()?,
@@ -33,11 +29,9 @@ fn main() -> anyhow::Result<()> {
         "memory" => memory::main()?,
         "model_run" => model_run::main(),
         "peers" => peers::main()?,
-        "recall" => recall::main()?,
         "round_trip" => round_trip::main()?,
         "serving" => serving::main()?,
         "soak" => soak::main()?,
-        "stalls" => stalls::main()?,
         "stream" => stream::main()?,
         "trees" => trees::main()?,
         "vector_read" => vector_read::main(),

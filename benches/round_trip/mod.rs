@@ -1,11 +1,8 @@
 //! Whole calls over loopback sockets: the built program in its own processes, beside a bare server
-//! of the same messages and beside the disk's own flush, all in one run.
+//! of the same messages, all in one run.
 //!
-//! Every loop is closed: the next call begins when the last one is answered. The word `appends`,
-//! `inference` or `locked` leaves out the others.
+//! Every loop is closed: the next call begins when the last one is answered.
 
-mod appends;
-mod flood;
 mod locked;
 
 use crate::support::cluster::{Cluster, HOMES};
@@ -32,41 +29,21 @@ const BUSY_CALLS: usize = 400;
 
 pub(crate) fn main() -> anyhow::Result<()> {
     let mut words = std::env::args_os().skip(1);
-    let first = words.next();
-    if first.as_ref().is_some_and(|word| word == echo::ROLE) {
+    if words.next().is_some_and(|word| word == echo::ROLE) {
         let file = words.next().unwrap_or_default();
         return echo::serve(Path::new(&file));
     }
-    if first.as_ref().is_some_and(|word| word == flood::ROLE) {
-        let address = words.next().unwrap_or_default();
-        return flood::pour(&address.to_string_lossy());
-    }
-    let words: Vec<_> = first.into_iter().chain(words).collect();
-    let only = words
-        .iter()
-        .find(|word| ["appends", "inference", "locked"].iter().any(|part| word == part));
-    let is_wanted = |part: &str| only.is_none_or(|only| only == part);
     let own = std::env::current_exe()?;
     // Beside the program, so that the logs lie on the disk that is measured.
     let folder = tempfile::tempdir_in(own.parent().unwrap_or(Path::new(".")))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let table = runtime.block_on(async {
         let mut table = Table::default();
-        if is_wanted("inference") {
-            inference(&mut table, folder.path()).await?;
-        }
-        if is_wanted("appends") {
-            appends::measure(&mut table, folder.path()).await?;
-        }
-        if is_wanted("locked") {
-            locked::measure(&mut table, folder.path()).await?;
-        }
+        inference(&mut table, folder.path()).await?;
+        locked::measure(&mut table, folder.path()).await?;
         anyhow::Ok(table)
     })?;
-    println!(
-        "\n| what | figure | floor or peer | ratio |\n|---|---|---|---|\n{}{}",
-        table.text, table.notes
-    );
+    println!("\n| what | figure | floor or peer | ratio |\n|---|---|---|---|\n{}", table.text);
     Ok(())
 }
 
@@ -74,7 +51,6 @@ pub(crate) fn main() -> anyhow::Result<()> {
 #[derive(Debug, Default)]
 struct Table {
     text: String,
-    notes: String,
 }
 
 impl Table {
@@ -85,11 +61,6 @@ impl Table {
         let ratio = figure / held;
         // Writing into a string cannot fail.
         let _ = writeln!(self.text, "| {what} | {one} | {floor}: {other} | {ratio:.2} |");
-    }
-
-    /// Lines that belong to no other figure, behind all others.
-    fn add(&mut self, text: &str) {
-        self.notes.push_str(text);
     }
 }
 
@@ -146,7 +117,7 @@ async fn inference(table: &mut Table, folder: &Path) -> anyhow::Result<()> {
     table.line(&format!("{many}, p99"), time, p99(&ours_busy), "gRPC echo", p99(&bare_busy));
     let spent = format!("{many}, processor time of the server a call");
     table.line(&spent, time, ours_us, "gRPC echo", bare_us);
-    flood::measure(table, &cluster, folder).await
+    Ok(())
 }
 
 /// Many calls at once, and what processor time of the server each took, in microseconds.

@@ -16,7 +16,6 @@ use arrow::array::AsArray as _;
 use arrow::datatypes::Int64Type;
 use benches::{EVENTS, Feed, PERIOD};
 use client::Client;
-use config::Raft;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -48,7 +47,7 @@ pub(crate) fn main() -> anyhow::Result<()> {
 
 async fn measure(folder: &Path, minutes: u64) -> anyhow::Result<String> {
     let homes = benches::asked("HEARTH_HOMES")?.unwrap_or(HOMES);
-    let mut nodes = Trio::start(folder, &Raft::default()).await?;
+    let mut nodes = Trio::start(folder).await?;
     let begun = Instant::now();
     nodes.fill(homes).await?;
     eprintln!("registers of {homes} homes in {:.0?}", begun.elapsed());

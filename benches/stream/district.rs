@@ -3,7 +3,6 @@
 use super::run::{Load, RUN, RUNS, Run, latency, open_loop};
 use super::traffic::{SENSORS, Stopwatch, Traffic, dwelling_of};
 use crate::support::cluster::Cluster;
-use crate::support::latency::closed_loop;
 use crate::support::usage::Usage;
 use anyhow::Context as _;
 use benches::PERIOD;
@@ -11,18 +10,18 @@ use benches::resident_mb;
 use client::Client;
 use client::subscriber::Subscriber;
 use futures::TryStreamExt as _;
-use parking_lot::Mutex;
 use proto::hearth::{Event, WatchScoresRequest};
 use schema::table::Cell;
 use std::collections::HashSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// One burst: so many clients each send so many requests of so many events, one after the other.
-const BURST: (usize, usize, usize) = (8, 100, 500);
+/// History is sent in requests of so many events, so many at once.
+const BULK_EVENTS: usize = 1_000;
+const BULK_IN_FLIGHT: usize = 8;
 pub(super) const NODES: usize = 3;
 const MOVE_EVERY: Duration = Duration::from_secs(1);
 /// The model whose activation is timed.
@@ -38,13 +37,23 @@ pub(super) struct District {
     pub traffic: Traffic,
     pub client: Client,
     subscriber: Client,
-    has_models: bool,
+    /// The model whose scores of the probes are timed.
+    pub timed_model: Option<&'static str>,
 }
 
 impl District {
     /// A new cluster with these registers, whose sensors have reported once.
     pub(super) async fn load(data: &Path, flags: &[&str], files: &str) -> anyhow::Result<Self> {
-        let cluster = Cluster::start_as(NODES, data, flags)?;
+        Self::load_program(launcher::program(), data, flags, files).await
+    }
+
+    pub(super) async fn load_program(
+        program: PathBuf,
+        data: &Path,
+        flags: &[&str],
+        files: &str,
+    ) -> anyhow::Result<Self> {
+        let cluster = Cluster::start_program(program, NODES, data, flags)?;
         let has_models = !flags.contains(&"--bare");
         if has_models {
             cluster.run(&["model", "kill", ACTIVATED])?;
@@ -64,7 +73,8 @@ impl District {
             Some(_) => cluster.client(&cluster.service_login()?)?,
             None => client.clone(),
         };
-        Ok(Self { cluster, traffic: Traffic::new(&homes), client, subscriber, has_models })
+        let timed_model = has_models.then_some("home_hazard");
+        Ok(Self { cluster, traffic: Traffic::new(&homes), client, subscriber, timed_model })
     }
 
     pub(super) async fn register(&self, watches: &[String]) -> anyhow::Result<()> {
@@ -86,9 +96,9 @@ impl District {
 
     /// As fast as the cluster takes them.
     pub(super) async fn append_all(&self, events: Vec<Event>) -> anyhow::Result<()> {
-        let requests = events.chunks(2 * BURST.2).map(|it| Ok(it.to_vec()));
+        let requests = events.chunks(BULK_EVENTS).map(|it| Ok(it.to_vec()));
         let send = |events| append(self.client.clone(), events);
-        futures::stream::iter(requests).try_for_each_concurrent(BURST.0, send).await
+        futures::stream::iter(requests).try_for_each_concurrent(BULK_IN_FLIGHT, send).await
     }
 
     /// Adds a device in one second, and moves it to another home in the next. It ends only with an error.
@@ -158,18 +168,6 @@ impl District {
         Ok(())
     }
 
-    /// Durable events a second in each of some bursts.
-    pub(super) async fn bursts(&mut self) -> anyhow::Result<Vec<f64>> {
-        let ((lanes, calls, events), mut rates) = (BURST, Vec::new());
-        for _ in 0..RUNS {
-            let traffic = Mutex::new(&mut self.traffic);
-            let send = |_| append(self.client.clone(), traffic.lock().ordinary(events));
-            rates.push(closed_loop(lanes, calls, send).await?.per_second() * events as f64);
-            self.settle().await?;
-        }
-        Ok(rates)
-    }
-
     /// Sends requests until one `is_too_late`, and starts the stopwatches for each probe.
     async fn steady(
         &mut self,
@@ -191,9 +189,9 @@ impl District {
     /// Times the appends and, where models are live, the probes' scores. Devices are moved meanwhile.
     pub(super) async fn run(&mut self, load: Load) -> anyhow::Result<Run> {
         let (stopwatches, mut reading) = (Arc::new(<[Stopwatch; 2]>::default()), JoinSet::new());
-        if self.has_models {
+        if let Some(model) = self.timed_model {
             let (mut scores, timed) =
-                (self.subscribe("home_hazard", true).await?, Arc::clone(&stopwatches));
+                (self.subscribe(model, true).await?, Arc::clone(&stopwatches));
             reading.spawn(async move {
                 let [first, stored] = &*timed;
                 while let Ok(score) = scores.next().await {
@@ -207,7 +205,7 @@ impl District {
         }
         reading.spawn(self.move_devices().await?);
         let (started, until) =
-            (if self.has_models { &stopwatches[..] } else { &[] }, Instant::now() + RUN);
+            (if self.timed_model.is_some() { &stopwatches[..] } else { &[] }, Instant::now() + RUN);
         let mut run = self.steady(load, started, |due| due >= until).await?;
         reading.try_join_next().transpose()?.transpose()?;
         run.provisional = latency(&stopwatches[0].finish().await?);

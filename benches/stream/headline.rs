@@ -8,11 +8,11 @@ use crate::support::{onnx, servers};
 use std::path::Path;
 
 /// A rate is sustained while the p99 from an event to its stored score is below this.
-const SUSTAINED_P99_MS: f64 = 50.0;
+pub(super) const SUSTAINED_P99_MS: f64 = 50.0;
 /// The rates that are tried, in thousands of events a second: three to each doubling.
 const RATES: [u32; 16] = [5, 6, 8, 10, 13, 16, 20, 25, 32, 40, 50, 64, 80, 100, 128, 160];
 
-async fn run_pipeline(
+pub(super) async fn run_pipeline(
     folder: &Path,
     district: &District,
     (flush, load): (Flush, Load),
@@ -77,11 +77,7 @@ pub(super) async fn compare_office(folder: &Path, district: &mut District) -> an
 pub(super) async fn compare_rates(folder: &Path, district: &mut District) -> anyhow::Result<()> {
     let flush = Flush::strictest(folder)?;
     let peer = highest_rate(async |load| run_pipeline(folder, district, (flush, load)).await).await;
-    let ours = highest_rate(async |load| {
-        let run = district.run(load).await;
-        district.until_recorded().await.and(run)
-    })
-    .await;
+    let ours = highest_rate_of(district).await;
     println!(
         "The highest rate with a p99 under {SUSTAINED_P99_MS} ms is {ours} events/s. That is {:.2} times the flushed \
          pipeline's {peer}.\n",
@@ -90,8 +86,16 @@ pub(super) async fn compare_rates(folder: &Path, district: &mut District) -> any
     district.settle().await
 }
 
+pub(super) async fn highest_rate_of(district: &mut District) -> u32 {
+    highest_rate(async |load| {
+        let run = district.run(load).await;
+        district.until_recorded().await.and(run)
+    })
+    .await
+}
+
 /// Raises the rate until two in a row are not sustained. A run that fails, as under overload, is not sustained.
-async fn highest_rate(mut run: impl AsyncFnMut(Load) -> anyhow::Result<Run>) -> u32 {
+pub(super) async fn highest_rate(mut run: impl AsyncFnMut(Load) -> anyhow::Result<Run>) -> u32 {
     let (mut highest, mut misses) = (0, 0);
     for events_per_second in RATES.map(|it| it * 1_000) {
         match run(Load { events_per_second, ..LOW }).await {

@@ -3,20 +3,19 @@
 //!
 //! `make bench-stream`. `HEARTH_PEOPLE` is how many older people, and `ARGS` may name some of [`PARTS`]. The prepared
 //! district is kept beside the program, or in `HEARTH_KEEP`. If `HEARTH_OLDER` names an earlier program, that is
-//! measured first, on a district of its own.
+//! measured first, on a district of its own, and has a column in the table of the same work.
 
 mod district;
 mod headline;
-mod kills;
 mod office;
 mod pipeline;
 mod prepared;
 mod run;
+mod same_work;
 mod traffic;
 mod watches;
 
 use crate::support::etcd::Etcd;
-use crate::support::latency::middle;
 use crate::support::load::System as _;
 use district::{ACTIVATED, District};
 use run::{Load, RUN, RUNS, Run, open_loop};
@@ -24,8 +23,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-/// The first four run on the prepared district, and the others on new ones of a tenth of its size.
-const PARTS: [&str; 7] = ["latency", "rate", "office", "kills", "singles", "bursts", "variants"];
+/// The first three run on the prepared district, and the others on new ones of a tenth of its size.
+const PARTS: [&str; 6] = ["latency", "rate", "office", "same_work", "singles", "variants"];
 const LOW: Load = Load { events_per_second: 5_000, events_per_request: 100 };
 const HIGH: Load = Load { events_per_second: 20_000, ..LOW };
 
@@ -34,7 +33,7 @@ pub(crate) async fn main() -> anyhow::Result<()> {
     let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
     let named: Vec<_> = std::env::args().skip(1).filter(|it| it != "--bench").collect();
     anyhow::ensure!(named.iter().all(|it| PARTS.contains(&it.as_str())), "the parts are {PARTS:?}");
-    let [on_prepared @ .., singles, bursts, variants] =
+    let [on_prepared @ .., same_work, singles, variants] =
         PARTS.map(|part| named.is_empty() || named.iter().any(|it| it == part));
     // Beside the program, so that the logs lie on the disk that is measured.
     let program = launcher::program();
@@ -51,10 +50,13 @@ pub(crate) async fn main() -> anyhow::Result<()> {
             Box::pin(measure_prepared(folder, district, on_prepared)).await?;
         }
     }
-    if singles || bursts || variants {
+    if same_work || singles || variants {
         let files = simulate(folder, people / 10, &["--monitored", "0.5"])?;
-        if singles || bursts {
-            Box::pin(compare_with_bare(folder, &files, [singles, bursts])).await?;
+        if same_work {
+            Box::pin(same_work::compare(folder, &files)).await?;
+        }
+        if singles {
+            Box::pin(compare_with_bare(folder, &files)).await?;
         }
         if variants {
             Box::pin(compare_variants(folder, &files)).await?;
@@ -66,7 +68,7 @@ pub(crate) async fn main() -> anyhow::Result<()> {
 async fn measure_prepared(
     folder: &Path,
     mut district: District,
-    [latency, rate, office, kills]: [bool; 4],
+    [latency, rate, office]: [bool; 3],
 ) -> anyhow::Result<()> {
     println!("{}\n", prepared::describe(&district)?);
     if latency {
@@ -78,27 +80,15 @@ async fn measure_prepared(
     if office {
         headline::compare_office(folder, &mut district).await?;
     }
-    if kills {
-        Box::pin(kills::measure(&mut district, LOW)).await?;
-    }
     Ok(())
 }
 
-async fn compare_with_bare(
-    folder: &Path,
-    files: &str,
-    [singles, bursts]: [bool; 2],
-) -> anyhow::Result<()> {
+async fn compare_with_bare(folder: &Path, files: &str) -> anyhow::Result<()> {
     let mut live = District::load(&folder.join("live"), &[], files).await?;
     let (scored, took) = live.activate(LOW).await?;
     anyhow::ensure!(scored > 0, "{ACTIVATED} scored nobody after its activation");
     let mut bare = District::load(&folder.join("bare"), &["--bare"], files).await?;
-    if singles {
-        compare_singles(folder, &mut live, &mut bare).await?;
-    }
-    if bursts {
-        compare_bursts(&mut live, &mut bare).await?;
-    }
+    compare_singles(folder, &mut live, &mut bare).await?;
     let rate = LOW.events_per_second;
     println!(
         "After its activation at {rate} events/s, `{ACTIVATED}` had scored {scored} residents within {took:.1?}.\n"
@@ -142,7 +132,7 @@ async fn compare_singles(
     let folder = tempfile::tempdir_in(folder)?;
     let (etcd, mut traffic) = (Etcd::start(folder.path()).await?, bare.traffic.clone());
     println!(
-        "| single events a second | system | processor ms an event | write p50, ms | p99, ms |\n|--:|---|--:|--:|--:|"
+        "| single events a second | system | processor ms an event | wake-ups an event | write p50, ms | p99, ms |\n|--:|---|--:|--:|--:|--:|"
     );
     for rate in [150, 1_000] {
         let load = Load { events_per_second: rate, events_per_request: 1 };
@@ -156,24 +146,13 @@ async fn compare_singles(
         for (name, runs) in
             ["hearth with models", "hearth without", "etcd, one put"].into_iter().zip(runs)
         {
-            let Run { cores, append: [p50, p99], .. } = Run::median(&runs);
+            let Run { cores, wake_ups_per_second, append: [p50, p99], .. } = Run::median(&runs);
             println!(
-                "| {rate} | {name} | {:.2} | {p50:.1} | {p99:.1} |",
-                cores * 1e3 / f64::from(rate)
+                "| {rate} | {name} | {:.2} | {:.0} | {p50:.1} | {p99:.1} |",
+                cores * 1e3 / f64::from(rate),
+                wake_ups_per_second / f64::from(rate)
             );
         }
-    }
-    println!();
-    Ok(())
-}
-
-async fn compare_bursts(live: &mut District, bare: &mut District) -> anyhow::Result<()> {
-    println!("| | with models | without | ratio |\n|---|--:|--:|--:|");
-    for (name, with, without) in [
-        ("durable events/s in bursts", middle(live.bursts().await?), middle(bare.bursts().await?)),
-        ("resident memory of three nodes, MB", live.memory_mb() as f64, bare.memory_mb() as f64),
-    ] {
-        println!("| {name} | {with:.0} | {without:.0} | {:.2} |", with / without);
     }
     println!();
     Ok(())

@@ -26,7 +26,7 @@ pub(super) async fn open(program: PathBuf, folder: &Path, people: u32) -> anyhow
     if kept_until_us.is_none() && data.exists() {
         std::fs::remove_dir_all(&data)?;
     }
-    let cluster = Cluster::start_program(program, NODES, &data, &["--secure", "--supervise"])?;
+    let cluster = Cluster::start_program(program, NODES, &data, &["--secure"])?;
     if kept_until_us.is_none() {
         eprintln!("stream: preparing {}", folder.display());
         let files = tempfile::tempdir_in(folder)?;

@@ -2,7 +2,7 @@
 
 use crate::support::latency::{Taken, middle};
 use crate::support::pacer::Pacer;
-use crate::support::usage::Usage;
+use crate::support::usage::{Usage, WakeUps};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
@@ -37,6 +37,8 @@ pub(super) struct Run {
     pub provisional: Latency,
     /// Processor time of all servers, by the duration of the run.
     pub cores: f64,
+    /// Of all their threads.
+    pub wake_ups_per_second: f64,
 }
 
 impl Run {
@@ -50,6 +52,7 @@ impl Run {
             stored: of(|run| run.stored),
             provisional: of(|run| run.provisional),
             cores: middle(runs.iter().map(|run| run.cores).collect()),
+            wake_ups_per_second: middle(runs.iter().map(|run| run.wake_ups_per_second).collect()),
         }
     }
 }
@@ -64,6 +67,7 @@ pub(super) async fn open_loop<F>(
 where
     F: Future<Output = anyhow::Result<()>> + Send + 'static,
 {
+    let wake_ups = WakeUps::now(pids);
     let (pacer, before, begun) = (Pacer::new()?, Usage::now(pids)?, Instant::now());
     let (mut due, mut calls, mut took) = (begun + period, JoinSet::new(), Vec::new());
     while let Some(request) = prepare(due) {
@@ -83,5 +87,12 @@ where
     }
     let used_us: f64 = before.until(&Usage::now(pids)?).own_us[..pids.len()].iter().sum();
     let cores = used_us / begun.elapsed().as_micros() as f64;
-    Ok(Run { append: latency(&Taken::new(took, begun.elapsed())), cores, ..Run::default() })
+    let elapsed = begun.elapsed();
+    let wake_ups_per_second = wake_ups.until(&WakeUps::now(pids)) as f64 / elapsed.as_secs_f64();
+    Ok(Run {
+        append: latency(&Taken::new(took, elapsed)),
+        cores,
+        wake_ups_per_second,
+        ..Run::default()
+    })
 }

@@ -119,11 +119,6 @@ impl Traffic {
         (events, Some(dwelling))
     }
 
-    /// A gas detector whose home gets no more events from here.
-    pub(super) fn take_detector(&mut self) -> Option<String> {
-        self.quiet.pop().map(|home| format!("d{home}-gas"))
-    }
-
     /// So many further watches, spread over the homes.
     pub(super) fn more_watches(&self, count: usize) -> Vec<String> {
         (0..count)

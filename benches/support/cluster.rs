@@ -123,15 +123,6 @@ impl Cluster {
         Ok(Client::by(login, &self.addresses.join(","))?)
     }
 
-    /// Kills one of this cluster's processes. With `--supervise` it is started again.
-    pub(crate) fn kill(&self, node: u64) -> anyhow::Result<()> {
-        let (parent, config) = (self.child.id().to_string(), format!("/node{node}/node.toml"));
-        let killed =
-            Command::new("pkill").args(["-KILL", "-P", &parent, "-f", &config]).status()?;
-        anyhow::ensure!(killed.success(), "node {node} was not running");
-        Ok(())
-    }
-
     pub(crate) async fn analyst(&self) -> Result<flight_client::Client, warehouse::Error> {
         self.login.flight(&self.flight).await
     }

@@ -2,8 +2,6 @@
 
 use anyhow::Context as _;
 use prost::Message as _;
-use proto::hearth::events_server::{Events, EventsServer};
-use proto::hearth::{AppendRequest, AppendResponse};
 use proto::inference::{ModelInferRequest, ModelInferResponse};
 use std::convert::Infallible;
 use std::future::{Ready, ready};
@@ -13,20 +11,17 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use tls::{Acceptor, Credentials, Mode, Protocol, Source};
-use tokio_stream::{Empty, StreamExt as _};
+use tokio_stream::StreamExt as _;
 use tonic::body::Body;
 use tonic::codegen::{BoxFuture, Service};
 use tonic::server::{Grpc, NamedService, UnaryService};
-use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
 use tonic::transport::server::TcpIncoming;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Request, Response, Status};
 use tonic_prost::ProstCodec;
 
 /// The argument that makes this program the server; behind it the file with its one answer.
 pub(crate) const ROLE: &str = "--echo-server";
-/// As much as a request of 500 events needs.
-const REQUEST_BYTES_MAX: usize = 8 << 20;
 
 /// The running server; ends with this.
 #[derive(Debug)]
@@ -86,15 +81,9 @@ pub(crate) fn serve(reply: &Path) -> anyhow::Result<()> {
         let incoming = incoming.then(|tcp| async {
             Box::pin(acceptor.accept(tcp?)).await.map_err(std::io::Error::other)
         });
-        let events = EventsServer::new(Acknowledge).max_decoding_message_size(REQUEST_BYTES_MAX);
-        let events = InterceptedService::new(events, |mut request: Request<()>| {
-            request.extensions_mut().insert(proto::Permit::Open);
-            Ok(request)
-        });
         Server::builder()
             .tcp_nodelay(true)
             .add_service(Infer(Arc::new(reply)))
-            .add_service(events)
             .serve_with_incoming(incoming)
             .await?;
         Ok(())
@@ -132,29 +121,5 @@ impl Service<http::Request<Body>> for Infer {
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         let method = self.clone();
         Box::pin(async move { Ok(Grpc::new(ProstCodec::default()).unary(method, request).await) })
-    }
-}
-
-/// Reads events and says that they were taken; keeps none.
-struct Acknowledge;
-
-#[macros::boxed]
-impl Events for Acknowledge {
-    async fn append(
-        &self,
-        request: Request<AppendRequest>,
-    ) -> Result<Response<AppendResponse>, Status> {
-        let AppendRequest { events, request_id } = request.into_inner();
-        let accepted = events.len() as u32;
-        Ok(Response::new(AppendResponse { accepted, request_id, ..AppendResponse::default() }))
-    }
-
-    type StreamStream = Empty<Result<AppendResponse, Status>>;
-
-    async fn stream(
-        &self,
-        _: Request<Streaming<AppendRequest>>,
-    ) -> Result<Response<Self::StreamStream>, Status> {
-        Err(Status::unimplemented("only unary calls are compared"))
     }
 }

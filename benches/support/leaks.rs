@@ -98,7 +98,7 @@ pub(crate) fn gas_reading(event_id: String, device_id: String, event_time_us: i6
 }
 
 /// Watches wherever a node answers, from where it was.
-pub(crate) async fn watch_all(
+async fn watch_all(
     clients: watch::Receiver<Client>,
     seen: mpsc::UnboundedSender<(String, Instant)>,
 ) -> anyhow::Result<()> {

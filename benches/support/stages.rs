@@ -34,7 +34,8 @@ impl Stages {
             };
             let stage = match name.trim() {
                 TOKIO if workers.next().is_some() => DOOR_AND_LOG,
-                TOKIO => continue,
+                TOKIO | "raft-blocking" => continue,
+                "raft" => DOOR_AND_LOG,
                 "chunked_wal_flu" => FLUSH,
                 "recorder" => RECORD,
                 _ => OTHER,

@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use benches::registers;
 use client::Client;
-use config::{Config, Limits, Member, Raft};
+use config::{Config, Limits, Member};
 use launcher::Running;
 use proto::hearth::Visible;
 use std::path::{Path, PathBuf};
@@ -33,11 +33,11 @@ pub(crate) struct Trio {
 }
 
 impl Trio {
-    pub(crate) async fn start(folder: &Path, raft: &Raft) -> anyhow::Result<Self> {
+    pub(crate) async fn start(folder: &Path) -> anyhow::Result<Self> {
         let members = launcher::members(NODES as u64);
         let mut nodes = Self { members, configs: Vec::new(), children: Vec::new() };
         for node in 0..NODES {
-            let file = write_config(folder, &nodes.members, node, raft)?;
+            let file = write_config(folder, &nodes.members, node)?;
             nodes.configs.push(file);
             let child = nodes.child(node);
             nodes.children.push(child);
@@ -107,17 +107,11 @@ impl Trio {
     }
 }
 
-fn write_config(
-    folder: &Path,
-    members: &[Member],
-    node: usize,
-    raft: &Raft,
-) -> anyhow::Result<PathBuf> {
+fn write_config(folder: &Path, members: &[Member], node: usize) -> anyhow::Result<PathBuf> {
     let member = &members[node];
     let home = folder.join(format!("node{}", member.id));
     let config = Config {
         limits: Limits { warehouse_mib: 512, warehouse_threads: 1, ..Limits::default() },
-        raft: raft.clone(),
         ..Config::founding(member, members, "bench", home.clone())?
     };
     let file = launcher::write_config(&home, &config);

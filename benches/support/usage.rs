@@ -1,6 +1,8 @@
 //! Which process used how much of the processors, by the kernel's books.
 
 use anyhow::Context as _;
+use std::collections::HashMap;
+use std::path::PathBuf;
 use std::time::Instant;
 
 /// The kernel counts in hundredths of a second where user programs read it.
@@ -43,6 +45,30 @@ impl Usage {
         let wall_us = later.taken.duration_since(self.taken).as_secs_f64() * 1e6 * cores;
         let all_us = later.machine_us - self.machine_us;
         Used { others: ((all_us - own_us.iter().sum::<f64>()) / wall_us).max(0.0), own_us }
+    }
+}
+
+/// How often each thread of some processes and of their children has gone to sleep, and so had to be woken.
+#[derive(Debug)]
+pub(crate) struct WakeUps(HashMap<PathBuf, u64>);
+
+impl WakeUps {
+    pub(crate) fn now(pids: &[u32]) -> Self {
+        let all = pids.iter().flat_map(|pid| launcher::children(*pid).into_iter().chain([*pid]));
+        let folders = all.filter_map(|pid| std::fs::read_dir(format!("/proc/{pid}/task")).ok());
+        let counts = folders.flatten().filter_map(|thread| {
+            let file = thread.ok()?.path().join("status");
+            let text = std::fs::read_to_string(&file).ok()?;
+            let count = text.lines().find_map(|it| it.strip_prefix("voluntary_ctxt_switches:"))?;
+            Some((file, count.trim().parse().ok()?))
+        });
+        Self(counts.collect())
+    }
+
+    /// Threads that have ended in between are missing.
+    pub(crate) fn until(&self, later: &Self) -> u64 {
+        let before = |thread: &PathBuf| self.0.get(thread).copied().unwrap_or(0);
+        later.0.iter().map(|(thread, count)| count.saturating_sub(before(thread))).sum()
     }
 }
 

@@ -103,10 +103,10 @@ def test_a_benchmark_that_the_page_does_not_show_runs_only_by_name_and_prints_it
 def test_the_page_takes_only_what_it_is_told_to_show_and_the_rest_is_printed() -> None:
     listed = Path("benches/benchmarks.toml")
     text = listed.read_text()
-    listed.write_text(text.replace('show = "." }', "show = 'before|. a', omit = '. 1' }"))
+    listed.write_text(text.replace('show = "." }', "show = 'before|. a' }"))
     commit()
     assert "| 1 |\nafter" in bench("plain").stdout
-    assert "before\n\n| a |\n|---|\n\nMeasured with" in PAGE.read_text()
+    assert "before\n\n| a |\n|---|\n| 1 |\n\nMeasured with" in PAGE.read_text()
     listed.write_text(text.replace('show = "." }', "show = 'renamed' }"))
     commit()
     assert bench("plain").returncode == 1 and "failed" in PAGE.read_text()
@@ -126,6 +126,7 @@ def test_every_benchmark_has_a_method():
     rust = re.findall(r'"(\w+)" =>', (BENCHES / "main.rs").read_text("utf-8"))
     helpers = ("figures.py", "tables.py", "wrist_data.py")
     scripts = [path.name for path in BENCHES.glob("*.py") if path.name not in helpers]
+    scripts += [path.parent.name for path in BENCHES.glob("*/__main__.py")]
     # A script may measure some of its rows in the Rust module of its own name.
     rust = [name for name in rust if "script" not in listed.get(name, {})]
     described = {keys.get("script", name) for name, keys in listed.items() if keys["method"]}

@@ -152,7 +152,7 @@ fn filler(rng: &mut ChaCha8Rng, name: &str, kind: ColumnType) -> Cell {
         ColumnType::Bool => Cell::Bool(rng.random()),
         ColumnType::Int => Cell::Int(rng.random_range(0..4)),
         ColumnType::Real => Cell::Real(rng.random_range(0.0..100.0)),
-        ColumnType::Text => {
+        ColumnType::Text | ColumnType::Vector => {
             Cell::text(format!("{}-{}", &name[..name.len().min(6)], rng.random_range(0..100)))
         }
         // Taken in within the last half year: fresh for every feature.

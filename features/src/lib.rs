@@ -23,7 +23,7 @@ pub mod windows;
 
 pub use aggregates::aggregate::Aggregate;
 pub use aggregates::part::{
-    DEVICES_MAX, DeviceId, DeviceReading, EPISODE_GAP_US, NEWEST_MAX, Part, SAMPLE_MAX,
+    DEVICES_MAX, Decay, DeviceId, DeviceReading, HalfLife, NEWEST_MAX, Part, SAMPLE_MAX,
 };
 pub use aggregates::summary::{Reading, Summary, Tile};
 pub use expressions::{ClockField, Expression, ExpressionError, Operation, Step};
@@ -33,18 +33,20 @@ pub use sequences::{
 };
 pub use store::codec::{CodecError, FrozenStore};
 pub use store::reading::{Asked, Override, RowBatch};
-pub use store::{Store, backfill, estimate};
+pub use store::{Store, backfill, estimate, repair};
 pub use views::builtin;
 pub use views::chronicle::{RowSelection, RowsColumn, reads_numbers};
 pub use views::clock::follows_cluster_zone;
 pub use views::column::{ColumnPath, Transform};
 pub use views::dependency::Dependency;
 pub use views::event_filter::EventFilter;
+pub use views::join::{Join, JoinKey, Joined, KeyPart};
 pub use views::model_score::ModelScore;
 pub use views::row_filter::{ColumnCondition, RowFilter};
 pub use views::value_type::{TEXT_CHARS_MAX, ValueType, text_checksum};
 pub use views::vector::{FeatureRows, FeatureVector, Payload, Status, shown};
 pub use views::view::{FeatureDef, FeatureView, RequestValue, Source, ViewError};
+pub use views::view_text::has_record_terms;
 pub use windows::series::{Landing, Series};
 pub use windows::topic::Topic;
 pub use windows::window::Window;

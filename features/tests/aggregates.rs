@@ -10,7 +10,8 @@ use schema::Kind;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 
 fn views() -> Vec<FeatureView> {
-    let between = ["2m", "20m", "36h", "30d", "180d"].map(|it| it.parse().unwrap());
+    let between =
+        ["45s", "150s", "today", "2m", "20m", "36h", "30d", "180d"].map(|it| it.parse().unwrap());
     let windows = [&Window::ALL[..], &between].concat();
     ["respiration", "door", "any"].map(|kind| view(kind, &windows)).into()
 }
@@ -202,6 +203,10 @@ fn an_aggregate_is_refused_where_it_means_nothing() {
         ("dwelling", "kind = 'any', aggregate = 'last_max'", "need one kind"),
         ("household", "kind = 'gas', aggregate = 'last_min'", "has no readings"),
         ("resident", "kind = 'fall', aggregate = 'episodes'", "needs a window"),
+        ("resident", "kind = 'gas', aggregate = 'std', window = '30s'", "today are for"),
+        ("resident", "kind = 'gas', aggregate = 'std', window = 'today'", "today are for"),
+        ("resident", "kind = 'gas', aggregate = 'decayed_sum_1d', window = '1d'", "take none"),
+        ("resident", "kind = 'gas', aggregate = 'decayed_sum_2d'", "with a half-life"),
         ("device", "kind = 'fall', aggregate = 'incidents', window = '1d'", "which have cases"),
         ("resident", "rows = 'meal', of = 'price_fen', aggregate = 'last_max'", "not for rows"),
     ] {

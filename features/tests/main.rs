@@ -4,9 +4,11 @@
 mod aggregates;
 mod batches;
 mod changing_views;
+mod corrections;
 mod estimate;
 mod home_hazard;
 mod late_views;
+mod lifetime;
 mod oracle;
 mod sweep;
 mod views_beside_each_other;

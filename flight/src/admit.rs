@@ -82,7 +82,7 @@ impl Analyst {
         if operation == Operation::Online
             && (who.sight.regions.is_some() || who.sight.class < Class::Sensitive)
         {
-            return Err(Error::Denied(
+            return Err(Error::denied(
                 "online: is for who sees the whole district and every column".to_owned(),
             ));
         }

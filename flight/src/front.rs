@@ -15,7 +15,7 @@ use futures::{StreamExt, stream};
 use prost::Message;
 use schema::civil;
 use schema::sql::{identifier, literal};
-use tonic::{Request, Response, Status, Streaming, metadata::MetadataMap};
+use tonic::{Code, Request, Response, Status, Streaming, metadata::MetadataMap};
 use warehouse::{CATALOG, Live, SCHEMA, Warehouse, export_history_to_peer, portrait_schema};
 
 use super::{
@@ -68,7 +68,7 @@ impl Front {
         let caller = self.analyst.admit(metadata, Operation::Portrait).await?;
         let messages = statement::portrait(&self.analyst, &caller, key).await?;
         if let [_only_the_schema] = messages.as_slice() {
-            return Err(Status::not_found(format!("there is no resident {key}")));
+            return Err(proto::status(Code::NotFound, schema::text::shared::no_resident(key)));
         }
         Ok(ready(messages))
     }

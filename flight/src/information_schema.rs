@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use schema::sql::literal;
-use warehouse::{CATALOG, Error, SCHEMA, catalogue_views, sql_type_of, with_catalogue_views};
+use warehouse::{
+    CATALOG, Error, SCHEMA, catalogue_views, retain_wanted, sql_type_of, with_catalogue_views,
+};
 
 use super::{admit::Caller, analyst::Analyst, keys, listing::REMARKS};
 
@@ -56,7 +58,7 @@ pub(super) async fn completed(
         if !asked.contains(view) {
             continue;
         }
-        let rows = rows(analyst, caller, view).await?;
+        let rows = rows(analyst, caller, view, &sql).await?;
         let cells = (1..).zip(columns.split(' ')).map(|(at, name)| {
             let cast = if name.contains("position") { "::INTEGER" } else { "" };
             format!("nullif(cells[{at}], ''){cast} AS {name}")
@@ -79,8 +81,13 @@ fn row(cells: &[&str]) -> String {
     cells.collect::<Vec<_>>().join(BETWEEN_CELLS)
 }
 
-async fn rows(analyst: &Analyst, caller: &Caller, view: &str) -> Result<Vec<String>, Error> {
-    let listed = analyst.listed();
+async fn rows(
+    analyst: &Analyst,
+    caller: &Caller,
+    view: &str,
+    sql: &str,
+) -> Result<Vec<String>, Error> {
+    let mut listed = analyst.listed();
     Ok(match view {
         "schemata" => listed
             .iter()
@@ -92,6 +99,7 @@ async fn rows(analyst: &Analyst, caller: &Caller, view: &str) -> Result<Vec<Stri
             listed.iter().map(|it| row(&[&it.schema, &it.name, "VIEW", &it.remark])).collect()
         }
         "columns" => {
+            retain_wanted(sql, view, &mut listed);
             let mut rows = Vec::new();
             for table in &listed {
                 let columns = analyst.columns(caller, table).await?;

@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use arrow::array::{AsArray, RecordBatch};
+use arrow::array::{Array, AsArray, RecordBatch};
 use futures::{Stream, TryStreamExt, stream};
 use schema::personal::AUDITED_PEOPLE_MAX;
 use warehouse::{Error, Live, Seen, Touched};
@@ -123,17 +123,22 @@ impl Sighting {
         let schema = batch.schema();
         let columns = schema.fields().iter().zip(batch.columns());
         let named = columns.filter(|(field, _)| self.touched.names_people(field.name()));
-        let texts = named.filter_map(|(_, column)| {
-            column
-                .as_list_opt::<i32>()
-                .map_or(column, |lists| lists.values())
-                .as_string_opt::<i32>()
-        });
         let mut found = BTreeSet::new();
-        for key in texts.flat_map(|column| column.iter().flatten()) {
-            if !self.known.contains(key) {
-                self.known.insert(key.to_owned());
-                found.insert(key.to_owned());
+        for (field, column) in named {
+            let values = column.as_list_opt::<i32>().map_or(column, |lists| lists.values());
+            let Some(keys) = values.as_string_opt::<i32>() else { continue };
+            // Without its kind in the answer, a key counts as a resident's.
+            let mixed = self.touched.mixed_keys.as_ref();
+            let mixed = mixed.filter(|it| it.key_column == *field.name());
+            let kinds = mixed.and_then(|it| batch.column_by_name(&it.kind_column));
+            let kinds = kinds.and_then(|it| it.as_string_opt::<i32>());
+            let kinds = mixed.zip(kinds.filter(|it| it.len() == keys.len()));
+            for (row, key) in keys.iter().enumerate() {
+                let is_other = kinds.is_some_and(|(mixed, it)| mixed.is_other(it.value(row)));
+                if let Some(key) = key.filter(|key| !is_other && !self.known.contains(*key)) {
+                    self.known.insert(key.to_owned());
+                    found.insert(key.to_owned());
+                }
             }
         }
         found

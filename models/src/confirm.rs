@@ -72,11 +72,11 @@ impl Confirm {
     /// The view's only sequence of acceleration and its position, if the view aggregates nothing but sequences.
     pub fn sequence_of(view: &FeatureView) -> Option<(usize, Sequence)> {
         let mut found = view.sequences().iter().filter(|(_, it)| it.is_acceleration());
-        let (Some(&(at, sequence)), None) = (found.next(), found.next()) else { return None };
+        let (Some((at, sequence)), None) = (found.next(), found.next()) else { return None };
         let mut sources = view.definitions().iter().map(|feature| &feature.source);
         let aggregates =
             sources.any(|it| matches!(it, Source::Window { .. } | Source::Rows { .. }));
-        (at < view.features().len() && !aggregates).then_some((at, sequence))
+        (*at < view.features().len() && !aggregates).then(|| (*at, sequence.clone()))
     }
 }
 

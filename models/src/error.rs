@@ -62,6 +62,7 @@ impl From<registry::Error> for Error {
             registry::Error::UnknownVersion(said) => Self::UnknownVersion(said),
             registry::Error::Invalid(said) => Self::Invalid(said),
             registry::Error::Illegal(said) => Self::Illegal(said),
+            registry::Error::Gate(_) => Self::Illegal(error.to_string()),
         }
     }
 }

@@ -11,6 +11,10 @@ pub struct Layout {
     pub score: Option<String>,
     /// The class whose probability is the score.
     pub class: Option<String>,
+    /// The output that holds the vector, if the model gives one instead of a score.
+    pub vector: Option<String>,
+    pub pooling: Option<crate::Pooling>,
+    pub normalize: bool,
     /// The features of a row, in order; empty where no view is read.
     pub features: Vec<String>,
     /// By feature, its type in the package's view; empty where all are numbers.

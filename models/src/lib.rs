@@ -48,6 +48,7 @@ mod tensor;
 mod tree;
 mod unavailable;
 mod validation;
+mod vector_manifest;
 mod view_fit;
 mod wire;
 
@@ -70,10 +71,12 @@ pub use linfa::{
     lack_of_skill, measure,
 };
 pub use loading::{Loaded, load_package, work_name};
-pub use manifest::{Band, Format, GoldenRule, Input, Manifest, Missing, Output, Reason};
-pub use mlflow::{is_mlflow_folder, read_mlflow_onnx};
+pub use manifest::{
+    Band, Format, GoldenRule, Input, Manifest, Missing, Output, Pooling, Reason, RequestLog,
+};
+pub use mlflow::{is_mlflow_folder, read_mlflow_onnx, read_mlflow_run_id};
 pub use model::{Model, TensorSpec};
-pub use onnx::{OnnxModel, Runtime, check_score_meaning};
+pub use onnx::{OnnxModel, Runtime, VECTOR, check_score_meaning};
 pub use oversight::{Effect, WatchRules};
 pub use package::{CARD, PACKAGE_BYTES_MAX, PACKAGE_FILES_MAX, Package, VIEW};
 pub use repository::Repository;
@@ -87,5 +90,5 @@ pub use view_fit::ViewColumn;
 
 pub use registry::{
     By, Change, Compared, Digests, Footprint, Gates, Killed, NANO, Outcome, Push, Registry, Route,
-    Status, Verdict, Version, bucket, in_canary, in_shadow,
+    Status, Tags, Verdict, Version, bucket, check_tags, in_canary, in_shadow,
 };

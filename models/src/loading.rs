@@ -128,9 +128,9 @@ pub(crate) fn load_strictly(runtime: &Runtime, package: &Package) -> Result<Load
     let golden = golden.as_ref().map_or(Batch::numbers(&[], 0), Golden::batch);
     let layout = package.layout();
     let (model, names) = open(runtime, package, &layout, golden)?;
-    if !manifest.is_bare() && !model.has_score() {
+    if !manifest.is_bare() && !model.has_score() && !manifest.gives_vector() {
         return Err(Error::Model(
-            "the model has no single score (two classes, or one value); name the output in [output] score or the class in [output] class, or push the bare file".into(),
+            "the model has no single score (two classes, or one value); name the output in [output] score or the class in [output] class, name a vector in [output] vector, or push the bare file".into(),
         ));
     }
     let background = package.background()?;

@@ -85,6 +85,9 @@ pub struct Manifest {
     pub reasons: BTreeMap<String, Reason>,
     #[serde(default, skip_serializing_if = "WatchRules::is_empty")]
     pub watch: WatchRules,
+    /// Which requests are written to `served_score` with their inputs; without it none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log: Option<RequestLog>,
     /// By feature: where it is treated otherwise than `missing`, `stale` and `max_age_s` say.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub demands: BTreeMap<String, FeatureDemand>,
@@ -145,6 +148,24 @@ pub struct Output {
     /// The class whose probability is the score, where there are more than two or it is the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
+    /// The output that the model gives as a vector, instead of a score.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vector: Option<String>,
+    /// For a vector that the file has once for each token; by default their mean.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pooling: Option<Pooling>,
+    /// Scales the vector to a length of 1.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub normalize: bool,
+}
+
+/// How the vectors of a row's tokens or steps become one. Padding is left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Pooling {
+    Mean,
+    First,
+    Last,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -158,6 +179,13 @@ impl Default for GoldenRule {
     fn default() -> Self {
         Self { tolerance: 1e-5 }
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RequestLog {
+    /// Above 0. With 1 the log is complete.
+    pub share: f64,
 }
 
 /// A score at or above `min_score` is in this band, unless a higher one takes it.
@@ -183,7 +211,7 @@ impl Manifest {
                 text.len()
             )));
         }
-        let manifest: Self = toml::from_str(text).map_err(|error| refuse(&locate(text, &error)))?;
+        let manifest: Self = schema::text::from_toml(text).map_err(|why| refuse(why.as_str()))?;
         manifest.check()?;
         Ok(manifest)
     }
@@ -223,6 +251,7 @@ impl Manifest {
             coverage: None,
             reasons: BTreeMap::new(),
             watch: WatchRules::default(),
+            log: None,
             demands: BTreeMap::new(),
             applies: Applies::default(),
         };
@@ -246,6 +275,9 @@ impl Manifest {
             input: self.input.name.clone(),
             score: self.output.score.clone(),
             class: self.output.class.clone(),
+            vector: self.output.vector.clone(),
+            pooling: self.output.pooling,
+            normalize: self.output.normalize,
             features: self.features.clone(),
             optional: self.applies.spans().map(|(name, _)| name.to_owned()).collect(),
             channels_first: self.input.channels_first,
@@ -257,6 +289,7 @@ impl Manifest {
         check_name("name", &self.name)?;
         check_name("version", &self.version)?;
         self.check_features()?;
+        self.check_vector().map_err(|said| refuse(&said))?;
         let mut names = BTreeSet::new();
         let mut minima = Vec::new();
         for band in &self.bands {
@@ -277,6 +310,9 @@ impl Manifest {
             rule.check(self).map_err(|said| refuse(&said))?;
         }
         self.watch.check()?;
+        if self.log.is_some_and(|log| !(log.share > 0.0 && log.share <= 1.0)) {
+            return Err(refuse("log.share must be above 0 and at most 1"));
+        }
         if let Some(alert) = &self.alert {
             check_name("alert.kind", &alert.kind)?;
             alert.check(self).map_err(|said| refuse(&said))?;
@@ -340,15 +376,6 @@ fn refuse(reason: &str) -> Error {
     Error::Manifest(reason.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// toml draws the place over several lines; a message has one.
-pub(crate) fn locate(text: &str, error: &toml::de::Error) -> String {
-    let message = error.message();
-    match error.span().and_then(|span| text.get(..span.start)) {
-        Some(before) => format!("line {}: {message}", before.matches('\n').count() + 1),
-        None => message.to_owned(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -397,6 +424,7 @@ en = "first"
         refused(&SMALL.replace("[reasons.a]", "[reasons.c]"), "`c`, which is no feature");
         refused(&SMALL.replace("name = \"m\"", "name = \"../m\""), "name `../m`");
         refused(&SMALL.replace("min_score = 0.5", "min_score = 0.0"), "band `high`");
+        refused(&format!("{SMALL}[log]\nshare = 10"), "log.share");
     }
 
     #[test]

@@ -26,6 +26,14 @@ pub fn read_mlflow_onnx(folder: &Path) -> Result<Option<(Vec<u8>, Signature)>, E
         .transpose()
 }
 
+/// The run that logged the model. A folder that was only saved has none.
+pub fn read_mlflow_run_id(folder: &Path) -> Option<String> {
+    let description = read_part(folder, DESCRIPTION, 0, u64::MAX).ok()?;
+    let text = String::from_utf8_lossy(&description);
+    let yaml = YamlLoader::load_from_str(text.trim_start_matches('\u{feff}')).ok()?.pop()?;
+    yaml["run_id"].as_str().map(str::to_owned)
+}
+
 /// `flavors.onnx.data`, and the signature's inputs if these are named columns.
 pub(crate) fn onnx_file(description: &str) -> Option<(String, Signature)> {
     let yaml = YamlLoader::load_from_str(description.trim_start_matches('\u{feff}')).ok()?.pop()?;

@@ -109,6 +109,19 @@ pub trait Model: Send + Sync + Debug {
         &[]
     }
 
+    /// Whether the score is the same for every finite value of a feature. False where the inside is unknown.
+    fn ignores(&self, feature: usize) -> bool {
+        let is_unused = |column: usize| match self.structure() {
+            Structure::Linear { weights, .. } => weights.get(column).is_some_and(|it| *it == 0.0),
+            Structure::Trees { forest, .. } => !forest.splits_on(column),
+            Structure::Opaque => false,
+        };
+        match self.structure_order() {
+            [] => is_unused(feature),
+            order => order.iter().enumerate().all(|(at, of)| *of != feature || is_unused(at)),
+        }
+    }
+
     /// Brings a row into the space that [`structure`](Self::structure) speaks of: what the model does
     /// to each feature alone before its sums or trees.
     fn prepare(&self, _row: &mut [f32]) {}

@@ -269,6 +269,7 @@ impl Package {
     pub fn leaves_score_open(&self) -> bool {
         self.manifest.format == Format::Onnx
             && self.manifest.output.score.is_none()
+            && !self.manifest.gives_vector()
             && self.golden().is_ok_and(|golden| golden.is_none_or(|it| it.scores().is_empty()))
     }
 

@@ -91,7 +91,12 @@ impl Progress {
     }
 }
 
+/// Held while files are flushed and removed, so it is never locked on the consensus thread.
 type Current = Arc<Mutex<Option<SnapshotFile>>>;
+
+async fn read_current(current: Current) -> io::Result<Option<Snapshot>> {
+    run_blocking(move || Ok(current.lock().as_ref().map(whole))).await
+}
 
 pub(crate) struct Adapter {
     machine: Arc<dyn StateMachine>,
@@ -308,8 +313,7 @@ impl RaftStateMachine<Types> for Adapter {
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, io::Error> {
-        let current = self.current.lock();
-        Ok(current.as_ref().map(whole))
+        read_current(self.current.clone()).await
     }
 }
 
@@ -382,8 +386,8 @@ impl RaftSnapshotBuilder<Types> for Builder {
         };
         tracing::error!(%error, "a snapshot could not be made; the log is kept");
         self.progress.snapshot_failures.fetch_add(1, Ordering::Relaxed);
-        if let Some(current) = self.current.lock().as_ref() {
-            return Ok(whole(current));
+        if let Some(current) = read_current(self.current.clone()).await? {
+            return Ok(current);
         }
         // The core looks at the meta data only.
         SnapshotFile::nothing(self.folder.path()).map(|file| whole(&file))
@@ -392,4 +396,28 @@ impl RaftSnapshotBuilder<Types> for Builder {
 
 fn whole(file: &SnapshotFile) -> Snapshot {
     Snapshot { meta: file.head().meta.clone(), snapshot: file.clone() }
+}
+
+#[cfg(all(test, not(feature = "sim")))]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+    use crate::suite::Nothing;
+
+    #[tokio::test]
+    async fn a_snapshot_that_is_being_replaced_does_not_block_the_thread_that_asks_for_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let (folder, _) = Folder::open(dir.path().join("snapshots"), None).unwrap();
+        let progress = Arc::new(Progress::new(&Config::default()));
+        let stop = watch::channel(false).1;
+        let mut adapter = Adapter::new(Arc::new(Nothing), folder, None, progress, stop);
+        let current = adapter.current.clone();
+        let mut asking = Box::pin(adapter.get_current_snapshot());
+        {
+            let _replacing = current.lock();
+            assert!(asking.as_mut().now_or_never().is_none());
+        }
+        assert!(asking.await.unwrap().is_none());
+    }
 }

@@ -184,11 +184,14 @@ impl Blobs {
                 head.size
             )));
         }
-        if self.renew(&head.id) {
-            return Ok(());
-        }
         let failed = |e| Status::internal(format!("cannot keep a blob: {e}"));
-        let draft = receive_file(self.draft(&head.id).map_err(failed)?, head.size, frames).await?;
+        let (blobs, id) = (self.clone(), head.id);
+        let begun = crate::blocking::spawn_blocking(move || {
+            (!blobs.renew(&id)).then(|| blobs.draft(&id)).transpose()
+        });
+        let begun = begun.await.map_err(|e| Status::internal(e.to_string()))?;
+        let Some(draft) = begun.map_err(failed)? else { return Ok(()) };
+        let draft = receive_file(draft, head.size, frames).await?;
         let (path, keyring) = (self.place(&head.id), self.keyring.clone());
         let kept = crate::blocking::spawn_blocking(move || {
             let draft = draft.finish()?;

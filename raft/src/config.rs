@@ -175,6 +175,9 @@ impl Config {
         openraft::Config {
             cluster_name: format!("{}/{}", self.cluster_id, self.group),
             heartbeat_interval: self.heartbeat_ms,
+            // A follower that has just answered an append needs none. Below the interval, so
+            // that no heartbeat suppresses the next.
+            heartbeat_min_interval: Some(self.heartbeat_ms / 2),
             election_timeout_min: self.election_min_ms,
             election_timeout_max: self.election_max_ms,
             install_snapshot_timeout: self.snapshot_timeout_ms,

@@ -105,12 +105,9 @@ impl Raft {
         }
     }
 
-    /// Says that every member's program knows identities: peers that do not are refused from now on. On
-    /// the leader, it also gives an identity to a group that was restored, or founded by an older program.
-    pub async fn require_identity(&self) -> Result<(), Error> {
-        let own = &self.parts.progress.lineage;
-        own.require();
-        if own.identity().is_some() || !self.is_leader() {
+    /// On the leader, gives an identity to a group that was restored, or founded before there were any.
+    pub async fn ensure_identity(&self) -> Result<(), Error> {
+        if self.parts.progress.lineage.identity().is_some() || !self.is_leader() {
             return Ok(());
         }
         self.change(Change::Identify).await
@@ -121,7 +118,7 @@ impl Raft {
         self.parts.progress.lineage.restores()
     }
 
-    /// Whether the group has an identity, from its founding or from [`Raft::require_identity`].
+    /// Whether the group has an identity, from its founding or from [`Raft::ensure_identity`].
     /// It reads the log's membership, since a founder can lead before it has applied that.
     pub fn has_identity(&self) -> bool {
         let metrics = self.parts.core.metrics();

@@ -127,12 +127,10 @@ fn in_order(matched: BTreeMap<u64, u64>, own: u64, index: u64) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use tempfile::TempDir;
 
     use super::*;
     use crate::handle::Raft;
-    use crate::member::Member;
-    use crate::suite::Nothing;
+    use crate::suite::found;
 
     const LONG: Duration = Duration::from_secs(20);
 
@@ -156,21 +154,6 @@ mod tests {
         assert_eq!(pending.count(), 0);
     }
 
-    async fn found(dir: &TempDir) -> BTreeMap<u64, Raft> {
-        let mut nodes = BTreeMap::new();
-        for node_id in 1..=3 {
-            let dir = dir.path().join(node_id.to_string());
-            // Long enough for a busy machine, whose disk may hang for a moment indeed.
-            let config = Config { node_id, dir, flush_stall_ms: 1500, ..Config::default() };
-            nodes.insert(node_id, Raft::start(config, Arc::new(Nothing)).await.unwrap());
-        }
-        let member = |raft: &Raft| Member::new(raft.local_addr().to_string());
-        let members = nodes.iter().map(|(id, raft)| (*id, member(raft))).collect();
-        nodes[&1].bootstrap(members).await.unwrap();
-        nodes[&1].propose_within(Bytes::from_static(b"a"), LONG).await.unwrap();
-        nodes
-    }
-
     async fn leader_other_than(nodes: &BTreeMap<u64, Raft>, old: u64) -> u64 {
         let asked = nodes.values().find(|raft| raft.parts.config.node_id != old).unwrap();
         let mut leads = asked.leadership();
@@ -182,7 +165,8 @@ mod tests {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_leader_whose_flush_is_not_answered_hands_over_and_is_not_elected_again() {
         let dir = tempfile::tempdir().unwrap();
-        let nodes = found(&dir).await;
+        // Long enough for a busy machine, whose disk may hang for a moment indeed.
+        let nodes = found(&dir, &Config { flush_stall_ms: 1500, ..Config::default() }).await;
         let old = leader_other_than(&nodes, 0).await;
         let hanging = nodes[&old].parts.hold.pending().begin(1);
         let hung = Instant::now();

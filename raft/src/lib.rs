@@ -20,6 +20,7 @@ mod config;
 mod durable;
 mod election_pace;
 mod error;
+mod executor;
 mod forward;
 mod founding;
 #[cfg(test)]
@@ -38,6 +39,7 @@ mod peer;
 mod propose;
 mod queue;
 mod read;
+mod responder;
 mod restores;
 mod roll;
 mod roll_call;

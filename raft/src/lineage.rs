@@ -1,7 +1,7 @@
 //! Which founding a group comes from.
 //!
 //! Names, keys and node ids can all be repeated, so a group also has a random identity. It is stored in
-//! the `meta` of the members: that is replicated with the membership, and older programs carry it unread.
+//! the `meta` of the members: that is replicated with the membership.
 //! A node uses it once that membership is applied, because an uncommitted one may still be replaced.
 
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use crate::restores::{self, Restores};
 
 /// On every request and reply between nodes.
 pub(crate) const HEADER: &str = "hearth-identity";
-/// The header of a node that has not applied an identity yet. Older programs send no header.
+/// The header of a node that has not applied an identity yet.
 const UNKNOWN: &str = "unknown";
 const META_KEY: &str = "identity";
 /// A foreign node is reported for so long after its last message.
@@ -71,8 +71,7 @@ struct Known {
     identity: Option<String>,
     restores: Restores,
     is_only_member: bool,
-    /// No member runs a program that sends no header.
-    is_required: bool,
+    has_reported_old_peer: bool,
     foreign: BTreeMap<u64, Instant>,
 }
 
@@ -102,10 +101,6 @@ impl Lineage {
         self.known.lock().restores.clone()
     }
 
-    pub(crate) fn require(&self) {
-        self.known.lock().is_required = true;
-    }
-
     pub(crate) fn header(&self) -> String {
         self.identity().unwrap_or_else(|| UNKNOWN.to_owned())
     }
@@ -117,7 +112,6 @@ impl Lineage {
         self.check(from, header, may_lag)
     }
 
-    /// Checks the header of a reply: an older program answers whoever knows its name.
     pub(crate) fn check_reply(&self, from: u64, header: Option<&[u8]>) -> Result<(), Status> {
         self.check(from, header, true)
     }
@@ -127,15 +121,22 @@ impl Lineage {
         if crate::sim::breaks(crate::sim::Mutation::IgnoreIdentity) {
             return Ok(());
         }
-        let known = self.known.lock();
+        let mut known = self.known.lock();
         let Some(own) = &known.identity else { return Ok(()) };
-        let is_member = match header {
-            None => may_lag && !known.is_required,
-            Some(theirs) => theirs == own.as_bytes() || (may_lag && theirs == UNKNOWN.as_bytes()),
-        };
-        drop(known);
-        if is_member {
-            return Ok(());
+        match header {
+            Some(it) if it == own.as_bytes() || (may_lag && it == UNKNOWN.as_bytes()) => {
+                return Ok(());
+            }
+            None if may_lag => {
+                let advice = format!(
+                    "node {from} runs a program from before 1.1: stop it, and install this one there"
+                );
+                if !std::mem::replace(&mut known.has_reported_old_peer, true) {
+                    tracing::error!("{advice}");
+                }
+                return Err(Status::permission_denied(advice));
+            }
+            _ => drop(known),
         }
         self.note_foreign(from);
         // Every program takes this code for an unreachable peer, and so repeats a forwarded write.
@@ -189,11 +190,12 @@ mod tests {
     }
 
     #[test]
-    fn older_programs_are_peers_until_the_identity_is_required() {
+    fn a_program_without_identities_is_refused_with_advice() {
         let lineage = founded(3);
-        assert!(lineage.check_request(2, None).is_ok() && lineage.check_reply(2, None).is_ok());
-        lineage.require();
-        assert!(lineage.check_request(2, None).is_err() && lineage.check_reply(2, None).is_err());
+        for checked in [lineage.check_request(2, None), lineage.check_reply(2, None)] {
+            assert!(checked.unwrap_err().message().contains("node 2 runs a program from before"));
+        }
+        assert!(lineage.foreign_ids().is_empty(), "it is of this cluster");
         assert!(lineage.check_request(2, Some(UNKNOWN.as_bytes())).is_ok());
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::impls::ProgressResponder;
+use openraft::raft::ClientWriteResult;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::batch::Batch;
@@ -16,6 +16,7 @@ use crate::handle::Raft;
 use crate::log::Pending;
 use crate::peer::CommitNotices;
 use crate::queue::{Entry, Miss, Urgency, Waiting};
+use crate::responder::Responder;
 use crate::space::{DiskState, Space};
 use crate::types::{Core, Types};
 
@@ -87,7 +88,7 @@ impl Proposer {
         }
     }
 
-    /// Hands the entry to the core in the order of the queue, and waits for it elsewhere.
+    /// Hands the entry to the core in the order of the queue. Whoever applies it answers the callers.
     async fn write(&self, mut entry: Entry, permit: OwnedSemaphorePermit) {
         if let Some(disk) = self.space.shortage() {
             let is_full = disk.state() == DiskState::Full;
@@ -104,26 +105,22 @@ impl Proposer {
             return entry.fail(&Miss::NoLeader);
         }
         let batch = Batch::new(self.clock.now().0, entry.commands());
-        let (responder, outcome) = ProgressResponder::<Types, _>::complete_only();
-        if self.core.write(batch).responder(responder).await.is_err() {
-            // If the core has died, its watcher tells the callers.
-            return entry.fail(&Miss::NoLeader);
-        }
         let notices = self.commit_notices.clone();
-        tokio::spawn(async move {
-            let outcome = outcome.await;
+        let responder = Responder::new(move |outcome: Option<ClientWriteResult<Types>>| {
             drop(permit);
             match outcome {
-                Ok(Ok(response)) => {
+                Some(Ok(response)) => {
                     if entry.urgency() == Urgency::Urgent {
                         notices.flush(response.log_id.index);
                     }
                     entry.succeed(response.log_id.index, response.data.0);
                 }
                 // Another leader; what became of the entry is unknown, and a retry is safe.
-                Ok(Err(_)) | Err(_) => entry.fail(&Miss::NoLeader),
+                Some(Err(_)) | None => entry.fail(&Miss::NoLeader),
             }
         });
+        // A core that has died drops the responder, and its watcher tells the callers why.
+        drop(self.core.write(batch).responder(responder).await);
     }
 
     fn send_on(&self, leader: u64, entry: Entry, permit: OwnedSemaphorePermit) {

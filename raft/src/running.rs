@@ -12,6 +12,7 @@ use crate::blob::Blobs;
 use crate::change::Changes;
 use crate::config::Config;
 use crate::error::Error;
+use crate::executor::Executor;
 use crate::forward::{CoreView, Forward};
 use crate::handle::{Parts, Raft};
 use crate::log::{LogHold, LogStore};
@@ -39,6 +40,14 @@ pub(crate) struct Running {
     stop: watch::Sender<bool>,
     tasks: Mutex<JoinSet<()>>,
     hold: LogHold,
+    _executor: Executor,
+}
+
+/// What [`launch`] has started.
+struct Launched {
+    parts: Arc<Parts>,
+    stop: watch::Sender<bool>,
+    tasks: JoinSet<()>,
 }
 
 impl Drop for Running {
@@ -74,6 +83,13 @@ impl Running {
 
 pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Result<Raft, Error> {
     config.check()?;
+    let executor = Executor::start()?;
+    let Launched { parts, stop, tasks } = executor.run(Box::pin(launch(config, machine))).await?;
+    let (tasks, hold) = (Mutex::new(tasks), parts.hold.clone());
+    Ok(Raft { parts, running: Arc::new(Running { stop, tasks, hold, _executor: executor }) })
+}
+
+async fn launch(config: Config, machine: Arc<dyn StateMachine>) -> Result<Launched, Error> {
     let consensus = Arc::new(config.consensus()?);
     let progress = Arc::new(Progress::new(&config));
     let peers = Arc::new(Peers::new(&config, progress.lineage.clone())?);
@@ -115,7 +131,7 @@ pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Res
         space: Arc::new(Space::new(config.dir.clone(), config.disk_reserve_bytes)),
         changes: Changes::new(core.clone(), progress.clone()),
         blobs: stored.blobs,
-        hold: hold.clone(),
+        hold,
         config,
         core: core.clone(),
         progress,
@@ -133,7 +149,7 @@ pub(crate) async fn start(config: Config, machine: Arc<dyn StateMachine>) -> Res
     let mut tasks = spawn(&parts, listener, waiting, incoming, &stop);
     let roll = parts.roll.clone();
     tasks.spawn(follow::follow(core, roll, (leader_sender, failed_sender), stop.subscribe()));
-    Ok(Raft { parts, running: Arc::new(Running { stop, tasks: Mutex::new(tasks), hold }) })
+    Ok(Launched { parts, stop, tasks })
 }
 
 fn spawn(

@@ -1,7 +1,9 @@
 //! openraft's own tests of a log store and a state machine, run on ours.
 
+use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use encryption::Keyring;
@@ -12,8 +14,10 @@ use tokio::sync::watch;
 
 use crate::adapter::{Adapter, Progress};
 use crate::config::Config;
+use crate::handle::Raft;
 use crate::log::LogStore;
 use crate::machine::{Frozen, Position, StateMachine};
+use crate::member::Member;
 use crate::snapshot::Folder;
 use crate::types::Types;
 
@@ -31,6 +35,21 @@ impl StateMachine for Nothing {
     fn restore(&self, _at: Position, from: &mut dyn Read) -> std::io::Result<()> {
         std::io::copy(from, &mut std::io::sink()).map(drop)
     }
+}
+
+/// Three nodes that have committed a command.
+pub(crate) async fn found(dir: &TempDir, config: &Config) -> BTreeMap<u64, Raft> {
+    let mut nodes = BTreeMap::new();
+    for node_id in 1..=3 {
+        let config =
+            Config { node_id, dir: dir.path().join(node_id.to_string()), ..config.clone() };
+        nodes.insert(node_id, Raft::start(config, Arc::new(Nothing)).await.unwrap());
+    }
+    let member = |raft: &Raft| Member::new(raft.local_addr().to_string());
+    let members = nodes.iter().map(|(id, raft)| (*id, member(raft))).collect();
+    nodes[&1].bootstrap(members).await.unwrap();
+    nodes[&1].propose_within(Bytes::from_static(b"a"), Duration::from_secs(20)).await.unwrap();
+    nodes
 }
 
 /// With or without a key for the disk.

@@ -21,6 +21,7 @@ openraft::declare_raft_types!(
         NodeId = u64,
         Node = Member,
         AsyncRuntime = Runtime,
+        Responder<T> = crate::responder::Responder<T>,
 );
 
 pub(crate) type Core = openraft::Raft<Types, Adapter>;

@@ -1,7 +1,7 @@
 //! Short numbers and round axes.
 
-use crate::rendered::separate;
 use crate::{Format, Language};
+use schema::money::with_commas;
 
 /// How the numbers of one chart or figure are written. Money is in yuan here.
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +48,11 @@ impl Notation {
 /// With separators, and without zeros at the end of its decimals.
 pub(crate) fn trimmed(number: f64, decimals: usize) -> String {
     let text = format!("{number:.decimals$}");
-    separate(if decimals == 0 { &text } else { text.trim_end_matches('0').trim_end_matches('.') })
+    with_commas(if decimals == 0 {
+        &text
+    } else {
+        text.trim_end_matches('0').trim_end_matches('.')
+    })
 }
 
 /// A scale that includes zero, in steps of 1, 2 or 5 times a power of ten.

@@ -9,6 +9,7 @@ use crate::{
     Report, Value,
 };
 use schema::Zone;
+use schema::money::{with_commas, yuan};
 use sha2::{Digest, Sha256};
 use std::borrow::Cow;
 
@@ -291,12 +292,8 @@ pub(crate) fn show(value: &Value, format: Format, language: Language, zone: &Zon
                 items.iter().map(|item| show(item, format, language, zone)).collect();
             items.join("、")
         }
-        (Value::Int(fen), Format::Yuan) => {
-            let sign = if *fen < 0 { "-" } else { "" };
-            let fen = fen.unsigned_abs();
-            format!("{sign}{}.{:02}", separate(&(fen / 100).to_string()), fen % 100)
-        }
-        (Value::Int(number), Format::Count) => separate(&number.to_string()),
+        (Value::Int(fen), Format::Yuan) => with_commas(&yuan(*fen)),
+        (Value::Int(number), Format::Count) => with_commas(&number.to_string()),
         (Value::Int(number), Format::Plain | Format::Term) => number.to_string(),
         (Value::Int(number), _) => show_real(*number as f64, format),
         (Value::Real(number), _) => show_real(*number, format),
@@ -306,25 +303,11 @@ pub(crate) fn show(value: &Value, format: Format, language: Language, zone: &Zon
 fn show_real(number: f64, format: Format) -> String {
     match format {
         Format::Percent => format!("{:.1}%", number * 100.0),
-        Format::Number => separate(&format!("{number:.1}")),
-        Format::Count => separate(&format!("{number:.0}")),
-        Format::Yuan => separate(&format!("{:.2}", number / 100.0)),
+        Format::Number => with_commas(&format!("{number:.1}")),
+        Format::Count => with_commas(&format!("{number:.0}")),
+        Format::Yuan => with_commas(&format!("{:.2}", number / 100.0)),
         Format::Plain | Format::Term => number.to_string(),
     }
-}
-
-/// Commas between thousands.
-pub(crate) fn separate(number: &str) -> String {
-    let (whole, fraction) = number.split_at(number.find('.').unwrap_or(number.len()));
-    let (sign, digits) = whole.split_at(usize::from(whole.starts_with('-')));
-    let mut out = String::from(sign);
-    for (at, digit) in digits.chars().enumerate() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
-            out.push(',');
-        }
-        out.push(digit);
-    }
-    out + fraction
 }
 
 #[cfg(test)]

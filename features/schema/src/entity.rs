@@ -70,6 +70,11 @@ impl EntityKind {
         matches!(self, Self::Device | Self::Dwelling | Self::Resident)
     }
 
+    /// Whether its key is that of a resident.
+    pub const fn has_resident_keys(self) -> bool {
+        matches!(self, Self::Resident | Self::HealthSummary)
+    }
+
     /// Whether its key may be the id of a claim.
     pub const fn includes_claims(self) -> bool {
         matches!(self, Self::Application | Self::Subsidy)

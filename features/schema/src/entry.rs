@@ -1,6 +1,7 @@
 //! One entry of the log, as everything that follows the log sees it: where it stands, what it changes,
 //! and why a command of it changes nothing.
 
+use crate::Text;
 use crate::civil;
 use crate::encoding::cell_ref::CellRef;
 use crate::encoding::encoded_rows::EncodedRows;
@@ -26,13 +27,41 @@ pub struct At {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
     #[error("{0}")]
-    NotFound(String),
+    NotFound(Text),
     #[error("{0}")]
-    Precondition(String),
+    Precondition(Text),
     #[error("{0}")]
-    Invalid(String),
+    Invalid(Text),
     #[error("{0}")]
-    Exhausted(String),
+    Exhausted(Text),
+}
+
+impl Refusal {
+    pub fn not_found(text: impl Into<Text>) -> Self {
+        Self::NotFound(text.into())
+    }
+
+    pub fn precondition(text: impl Into<Text>) -> Self {
+        Self::Precondition(text.into())
+    }
+
+    pub fn invalid(text: impl Into<Text>) -> Self {
+        Self::Invalid(text.into())
+    }
+
+    pub fn exhausted(text: impl Into<Text>) -> Self {
+        Self::Exhausted(text.into())
+    }
+}
+
+impl From<Refusal> for Text {
+    fn from(refusal: Refusal) -> Self {
+        let (Refusal::NotFound(text)
+        | Refusal::Precondition(text)
+        | Refusal::Invalid(text)
+        | Refusal::Exhausted(text)) = refusal;
+        text
+    }
 }
 
 /// What an entry changed in the tables, for the warehouse.

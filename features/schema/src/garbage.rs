@@ -15,7 +15,7 @@ fn heading(input: &[u8]) -> Said {
         let found = column_of(table, text);
         assert_eq!(column_of(table, &plain(text)), found, "{text:?}");
     }
-    code_of("resident", "sex", text).map(drop)
+    code_of("resident", "sex", text).map(drop).map_err(|said| said.to_string())
 }
 
 fn row_of(input: &[u8]) -> Said {

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::aggregates::part::{NEWEST_MAX, Part};
+use crate::aggregates::part::{Decay, HalfLife, NEWEST_MAX, Part};
 use crate::aggregates::rhythm::Rhythm;
 use crate::windows::window::Window;
 use schema::EntityKind;
@@ -20,6 +20,8 @@ macro_rules! aggregates {
             Quantile(u8),
             /// The value of the reading that is so many from the end, from 2 to [`NEWEST_MAX`].
             NthLast(u8),
+            /// It has no window: a reading's weight halves with every half-life.
+            Decayed(Decay, HalfLife),
         }
 
         impl fmt::Display for Aggregate {
@@ -29,21 +31,28 @@ macro_rules! aggregates {
                     Self::Percentile(50) | Self::Quantile(50) => out.write_str("median"),
                     Self::Percentile(percent) | Self::Quantile(percent) => write!(out, "p{percent}"),
                     Self::NthLast(nth) => write!(out, "last{nth}"),
+                    Self::Decayed(decay, half_life) => write!(out, "decayed_{}_{half_life}", decay.as_str()),
                 }
             }
         }
 
         impl Aggregate {
-            /// With one each for the percentiles and for the readings before the last.
-            pub const ALL: &[Self] = &[$(Self::$name,)* Self::Percentile(50), Self::NthLast(2)];
+            /// With one each for the percentiles, the readings before the last, and the decayed ones.
+            pub const ALL: &[Self] = &[
+                $(Self::$name,)*
+                Self::Percentile(50),
+                Self::NthLast(2),
+                Self::Decayed(Decay::Sum, HalfLife::DAY),
+            ];
 
-            /// What has to be kept of the readings for it.
+            /// What has to be kept of the readings for it, unless [`Self::part_in`] says otherwise.
             pub const fn part(self) -> Part {
                 match self {
                     $(Self::$name => Part::$part,)*
                     Self::Percentile(_) => Part::Histogram,
                     Self::Quantile(_) => Part::Sample,
                     Self::NthLast(_) => Part::Newest,
+                    Self::Decayed(_, half_life) => half_life.part(),
                 }
             }
         }
@@ -97,7 +106,27 @@ aggregates! {
 }
 
 impl Aggregate {
-    /// Whether it is also known over a series' whole life, without a window.
+    /// What has to be kept of the readings for it in this window, or without one.
+    pub fn part_in(self, window: Option<Window>) -> Part {
+        match (self, window) {
+            (Self::Sum | Self::Mean | Self::Min | Self::Max, None) => Part::Total,
+            (_, Some(window)) if window.is_of_seconds() && self.needs_tiles() => Part::Seconds,
+            (_, Some(Window::TODAY)) if self.needs_tiles() => Part::Quarters,
+            _ => self.part(),
+        }
+    }
+
+    /// Whether a feature of events may leave out its window.
+    pub fn may_omit_window(self) -> bool {
+        self.is_lifelong() || !self.part_in(None).is_tiered()
+    }
+
+    /// The tier that has to be kept for it in this window, if any.
+    pub(crate) fn tier_in(self, window: Option<Window>) -> Option<Window> {
+        window.filter(|_| self.needs_tiles() && self.part_in(window).is_tiered()).map(Window::tier)
+    }
+
+    /// Whether it is known without a window from the number of readings and the newest of each device.
     pub const fn is_lifelong(self) -> bool {
         matches!(self, Self::Count | Self::Last | Self::TimeSinceS | Self::LastMax | Self::LastMin)
     }
@@ -115,6 +144,8 @@ impl Aggregate {
     /// The windows in which it means something.
     pub fn fits(self, window: Window) -> bool {
         match self {
+            Self::Decayed(..) => false,
+            _ if !window.has_hop_of_tier() => matches!(self.part(), Part::Values | Part::Devices),
             Self::HourShare => window >= Window::D1,
             // Tiles of a week cannot tell one day from another.
             Self::HourMean | Self::HourZ => (Window::D7..=Window::D90).contains(&window),
@@ -154,10 +185,16 @@ impl Aggregate {
 
 /// Text that names no aggregate.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "aggregate {0:?} is unknown: it is one of {NAMES}median p1 to p99 last2 to last{NEWEST_MAX} sequence"
-)]
-pub struct UnknownAggregate(pub String);
+pub enum UnknownAggregate {
+    #[error(
+        "aggregate {0:?} is unknown: it is one of {NAMES}median p1 to p99 last2 to last{NEWEST_MAX} sequence, or such as decayed_sum_1d"
+    )]
+    Name(String),
+    #[error(
+        "aggregate {0:?} is unknown: write decayed_sum_H, decayed_count_H or decayed_mean_H with a half-life H of 1m, 10m, 1h, 6h, 1d, 3d, 7d, 30d, 90d or 365d"
+    )]
+    Decayed(String),
+}
 
 impl FromStr for Aggregate {
     type Err = UnknownAggregate;
@@ -168,11 +205,19 @@ impl FromStr for Aggregate {
             .and_then(|it| it.parse().ok())
             .filter(|it| (1..100).contains(it));
         let nth = text.strip_prefix("last").and_then(|it| it.parse().ok());
+        let decayed = text.strip_prefix("decayed_").and_then(|it| {
+            let (decay, half_life) = it.split_once('_')?;
+            Some(Self::Decayed(Decay::parse(decay)?, HalfLife::parse(half_life)?))
+        });
         let found = percent
             .map(Self::Percentile)
+            .or(decayed)
             .or(nth.filter(|it| (2..=NEWEST_MAX as u8).contains(it)).map(Self::NthLast))
             .or_else(|| Self::ALL.iter().copied().find(|each| each.to_string() == text));
-        found.ok_or_else(|| UnknownAggregate(text.chars().take(64).collect()))
+        found.ok_or_else(|| match text.chars().take(64).collect::<String>() {
+            name if name.starts_with("decayed") => UnknownAggregate::Decayed(name),
+            name => UnknownAggregate::Name(name),
+        })
     }
 }
 

@@ -9,10 +9,11 @@ pub const DISMISSED_AS: [&str; 4] = ["false_alarm", "test", "duplicate", "withdr
 pub const RAISED_BY_RULE: &str = "rules";
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Case {
-    event_us: i64,
-    dismissed_us: Option<i64>,
-    is_of_rule: bool,
+pub struct Case {
+    pub event_us: i64,
+    /// When it was closed in one of the ways of [`DISMISSED_AS`].
+    pub dismissed_us: Option<i64>,
+    pub is_of_rule: bool,
 }
 
 impl Case {

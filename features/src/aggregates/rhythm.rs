@@ -1,7 +1,6 @@
 //! A daily rhythm, learnt from the quarter hours that have a reading, and how a silence compares with it.
 
 use crate::aggregates::aggregate::Aggregate;
-use crate::aggregates::part::Gaps;
 use crate::windows::window::Window;
 use schema::calendar::{DAY_US, MINUTE_US};
 
@@ -29,11 +28,11 @@ pub(crate) struct Rhythm {
 impl Rhythm {
     pub(crate) const WINDOW: Window = Window::D28;
 
-    pub(crate) fn of(tiles: impl Iterator<Item = Gaps>, as_of_us: i64) -> Self {
+    /// From days of UTC, each with a bit for every quarter hour that has a reading.
+    pub(crate) fn of(quarter_hours: impl Iterator<Item = (i64, u128)>, as_of_us: i64) -> Self {
         let start_us = Self::WINDOW.start_us(as_of_us);
         let mut slots = [0; DAYS];
-        for tile in tiles {
-            let (day, taken) = tile.quarter_hours();
+        for (day, taken) in quarter_hours {
             let at = usize::try_from(day - start_us.div_euclid(DAY_US)).ok();
             if let Some(of_day) = at.and_then(|at| slots.get_mut(at)) {
                 *of_day |= taken;

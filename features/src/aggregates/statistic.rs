@@ -2,10 +2,11 @@
 
 use crate::aggregates::aggregate::Aggregate;
 use crate::aggregates::part::{
-    Distinct, Episodes, First, Gaps, Histogram, Hours, Newest, Part, Profile, Sample, Span,
-    Squares, TilePart, Trend, gap_max_s, join_spans, percentile,
+    Decayed, Distinct, Episodes, First, Gaps, Histogram, Hours, Newest, Part, Profile, Sample,
+    Span, Squares, TilePart, Total, Trend, gap_max_s, join_spans, percentile,
 };
 use crate::aggregates::rhythm::Rhythm;
+use crate::aggregates::summary::{Summary, Tile};
 use crate::views::clock::Clock;
 use crate::views::plan::PartPlan;
 use crate::windows::series::Series;
@@ -38,13 +39,16 @@ pub(crate) fn statistic(
         }
         Aggregate::GapMaxS => gap_max_s(series.tiles::<Gaps>(from_min), plan.window),
         aggregate if aggregate.is_rhythm() => rhythm
-            .get_or_insert_with(|| Rhythm::of(series.tiles::<Gaps>(from_min), as_of_us))
+            .get_or_insert_with(|| {
+                Rhythm::of(series.tiles::<Gaps>(from_min).map(Gaps::quarter_hours), as_of_us)
+            })
             .value(aggregate),
-        Aggregate::HourShare => Hours::share(series.tiles::<Hours>(from_min), plan, clock),
+        Aggregate::HourShare => {
+            Hours::share(series.tiles::<Hours>(from_min), plan.window, plan.hour, clock)
+        }
         Aggregate::HourMean | Aggregate::HourZ => {
-            let mut profile = Profile::at(start_us, as_of_us, clock);
-            series.tiles::<Hours>(from_min).for_each(|tile| profile.add(&tile, clock));
-            if plan.aggregate == Aggregate::HourZ { profile.z() } else { profile.mean() }
+            let profile = Profile::at(start_us, as_of_us, clock);
+            of_last_hour(profile, series.tiles::<Hours>(from_min), plan.aggregate, clock)
         }
         Aggregate::Percentile(percent) => percentile(
             series.tiles::<Histogram>(from_min).flat_map(Histogram::values).collect(),
@@ -69,15 +73,49 @@ pub(crate) fn episodes(series: &Series<'_>, start_us: i64) -> Vec<Span> {
     join_spans(series.tiles::<Episodes>(start_us.div_euclid(MINUTE_US)).flat_map(|tile| tile.spans))
 }
 
-/// `last_max` or `last_min` of the devices that have reported since then.
+/// `hour_mean` or `hour_z` of tiles, the newest first.
+pub(crate) fn of_last_hour(
+    mut profile: Profile,
+    tiles: impl Iterator<Item = Hours>,
+    aggregate: Aggregate,
+    clock: Clock<'_>,
+) -> Option<f64> {
+    tiles.for_each(|tile| profile.add(&tile, clock));
+    if aggregate == Aggregate::HourZ { profile.z() } else { profile.mean() }
+}
+
+/// `last_max` or `last_min` of each device's newest value.
 pub(crate) fn across_devices(
+    values: impl Iterator<Item = i64>,
+    aggregate: Aggregate,
+) -> Option<f64> {
+    let value = if aggregate == Aggregate::LastMax { values.max() } else { values.min() };
+    value.map(fixed::from_micros)
+}
+
+/// The value of a feature whose part is not tiered, over the readings from `start_us` on.
+pub(crate) fn untiered(
     series: &Series<'_>,
     aggregate: Aggregate,
     start_us: i64,
+    as_of_us: i64,
 ) -> Option<f64> {
-    let values = series.newest_of_devices(start_us).map(|it| it.value);
-    let value = if aggregate == Aggregate::LastMax { values.max() } else { values.min() };
-    value.map(fixed::from_micros)
+    let from = series.part().tick(start_us);
+    let mut summary = Summary::default();
+    match (aggregate, series.part()) {
+        (Aggregate::Decayed(decay, half_life), _) => {
+            return Decayed::value(series.tiles::<Decayed>(from), decay, half_life, as_of_us);
+        }
+        (_, Part::Devices) => {
+            return across_devices(
+                series.newest_of_devices(start_us).map(|it| it.value),
+                aggregate,
+            );
+        }
+        (_, Part::Total) => series.tiles::<Total>(from).for_each(|total| summary.merge(&total.0)),
+        _ => series.tiles::<Tile>(from).for_each(|tile| summary.add_tile(&tile)),
+    }
+    summary.value(aggregate, start_us, as_of_us)
 }
 
 /// All tiles from a minute on as one that begins there.

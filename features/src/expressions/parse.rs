@@ -166,6 +166,10 @@ impl<'a> Parser<'a> {
             self.close()?;
         } else if first.is_ascii_digit() || first == b'.' {
             self.number(rest)?;
+        } else if let Some((text, after)) = schema::category::take_literal(rest) {
+            // As a feature holds the code.
+            self.steps.push(Step::Number(f64::from(schema::category::code(&text) as f32)));
+            self.at = self.text.len() - after.len();
         } else if first.is_ascii_lowercase() {
             self.name(rest)?;
         } else {

@@ -18,7 +18,7 @@ const PART_READINGS: usize = 1_024;
 pub struct RecordedSample {
     entity: EntityKind,
     key: String,
-    kind: u8,
+    kind: u16,
     reading: Reading,
 }
 
@@ -44,8 +44,10 @@ impl SequenceHistory {
             Some(Needs {
                 entity: *EntityKind::ALL.get(usize::from(entity))?,
                 kinds: Some(vec![store.kinds.name(Kind::from_code(kind)?).to_owned()]),
+                keys: None,
                 windows_from_us: 0,
                 until_us: i64::MAX,
+                selections: Vec::new(),
                 sequence_reach_us: Some(reach_us),
             })
         });

@@ -29,7 +29,7 @@ const RETENTION_MAX_S: u32 = 30 * 86_400;
 const SECOND_US: i64 = 1_000_000;
 
 /// The codes of an entity type and of a kind.
-type Signal = (u8, u8);
+type Signal = (u8, u16);
 /// A signal and the slot of its entity.
 pub(super) type Owner = (Signal, u32);
 /// The owner, the time of the first sample and the packet's number.
@@ -39,6 +39,11 @@ pub(super) const ACCELERATION: Signal = signal(EntityKind::Device, Kind::Acceler
 
 pub(super) const fn signal(entity: EntityKind, kind: Kind) -> Signal {
     (entity as u8, kind.code())
+}
+
+/// Declared kinds beyond the first 64 share the bits of those.
+const fn bit_of(kind: Kind) -> u128 {
+    1 << if kind.code() < 128 { kind.code() } else { 64 + kind.code() % 64 }
 }
 
 /// What the views in force need of a signal.
@@ -65,7 +70,7 @@ struct Track {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SampleBuffer {
     needs: BTreeMap<Signal, Need>,
-    /// A bit for each kind with one value in `needs`: all that an ordinary event looks at.
+    /// A bit for each kind with one value in `needs`: all that most events look at.
     needed_kinds: u128,
     packets: OrdMap<PacketKey, Arc<Packet>>,
     tracks: OrdMap<Owner, Arc<Track>>,
@@ -101,7 +106,7 @@ impl SampleBuffer {
         if !(1..=RETENTION_MAX_S).contains(&seconds) {
             let problem =
                 format!("a retention of {seconds} s is not possible: give 1 s to 30 days");
-            return Err(Refusal::Invalid(problem));
+            return Err(Refusal::invalid(problem));
         }
         self.retention_s = Some(seconds);
         Ok(())
@@ -147,8 +152,8 @@ impl SampleBuffer {
         let before = std::mem::take(&mut self.needs);
         self.needed_kinds = 0;
         for view in views {
-            for (_, sequence) in view.sequences() {
-                let Some(kind) = kinds.resolve(&sequence.kind) else { continue };
+            for (name, sequence) in view.sequence_kinds() {
+                let Some(kind) = kinds.resolve(name) else { continue };
                 let signal = signal(view.entity(), kind);
                 let need = self.needs.entry(signal).or_insert(Need { reach_us: 0, filled_us: 0 });
                 need.reach_us = need.reach_us.max(sequence.reach_us());
@@ -156,7 +161,7 @@ impl SampleBuffer {
                     // It is kept whether or not a view reads it.
                     need.filled_us = need.reach_us;
                 } else {
-                    self.needed_kinds |= 1 << kind.code();
+                    self.needed_kinds |= bit_of(kind);
                     need.filled_us =
                         before.get(&signal).map_or(0, |old| old.filled_us).min(need.reach_us);
                 }
@@ -183,8 +188,8 @@ impl SampleBuffer {
 
     /// Whether the sequences of a view have the readings from before its push.
     pub(crate) fn has_history(&self, view: &FeatureView, kinds: &Kinds) -> bool {
-        view.sequences().iter().all(|(_, sequence)| {
-            kinds.resolve(&sequence.kind).is_some_and(|kind| {
+        view.sequence_kinds().all(|(name, sequence)| {
+            kinds.resolve(name).is_some_and(|kind| {
                 self.is_filled(signal(view.entity(), kind), sequence.reach_us())
             })
         })
@@ -239,7 +244,7 @@ impl SampleBuffer {
         reading: Reading,
     ) {
         let signal = signal(entity, kind);
-        if self.needed_kinds >> kind.code() & 1 == 1 && self.needs.contains_key(&signal) {
+        if self.needed_kinds & bit_of(kind) != 0 && self.needs.contains_key(&signal) {
             // Of two readings at one time the larger counts, as for the aggregate `last`.
             let owner = (signal, slot as u32);
             self.add(owner, (reading.at_us, 1), &[[reading.value, 0, 0]], reading.value);

@@ -1,4 +1,4 @@
-//! The sequence feature: the last seconds of a signal, resampled to a fixed rate.
+//! The sequence feature: the last seconds of one or more signals, resampled to a fixed rate.
 //!
 //! This file defines a window. `flight/warehouse/src/point_in_time/sequences.rs` repeats the definition in SQL.
 
@@ -30,6 +30,7 @@ use schema::{EntityKind, Kind, KindName};
 /// What a feature's `aggregate` says for a sequence.
 pub(crate) const AGGREGATE: &str = "sequence";
 const STEPS_MAX: f64 = 6_000.0;
+const CHANNELS_MAX: usize = 32;
 const RATE_MAX_HZ: f64 = 100.0;
 /// The longest window, stride and gap, in seconds.
 const DURATION_MAX_S: f64 = 86_400.0;
@@ -37,9 +38,10 @@ const DURATION_MAX_S: f64 = 86_400.0;
 const ACCELERATION_MAX_S: f64 = 120.0;
 
 /// A checked definition of a sequence feature.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Sequence {
-    pub kind: KindName,
+    /// One for each channel, or only acceleration with its three axes.
+    pub kinds: Vec<KindName>,
     /// Points in time that a window has.
     pub steps: usize,
     pub rate_hz: f64,
@@ -52,7 +54,7 @@ pub struct Sequence {
 /// Part of a view's fingerprint, so the wording is fixed.
 impl std::fmt::Display for Sequence {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { kind, steps, rate_hz, .. } = self;
+        let (Self { steps, rate_hz, .. }, kind) = (self, self.kind_names().join(", "));
         let [stride_s, gap_s] = [self.stride_us, self.max_gap_us].map(schema::fixed::from_micros);
         write!(out, "{kind} sequence {steps} at {rate_hz} Hz, stride {stride_s} s, gap {gap_s} s")
     }
@@ -72,6 +74,11 @@ impl FeatureView {
         &self.plan().sequences
     }
 
+    /// Each kind that a sequence reads, with that sequence.
+    pub(crate) fn sequence_kinds(&self) -> impl Iterator<Item = (&KindName, &Sequence)> {
+        self.sequences().iter().flat_map(|(_, it)| it.kinds.iter().map(move |kind| (kind, it)))
+    }
+
     pub fn has_sequence(&self) -> bool {
         !self.sequences().is_empty()
     }
@@ -81,14 +88,37 @@ fn invalid(problem: impl Into<String>) -> FeatureError {
     FeatureError::Sequence(problem.into())
 }
 
+fn has_acceleration(kinds: &[KindName]) -> bool {
+    kinds.iter().any(|kind| kind.builtin() == Some(Kind::Acceleration))
+}
+
+fn parse_kinds(text: &FeatureText) -> Result<Vec<KindName>, FeatureError> {
+    let names = match (&text.kind, &text.channels) {
+        (Some(kind), None) => std::slice::from_ref(kind),
+        (None, Some(kinds)) if kinds.len() > 1 => kinds.as_slice(),
+        _ => &[],
+    };
+    if !(1..=CHANNELS_MAX).contains(&names.len()) || names.iter().any(|name| name == "any") {
+        return Err(invalid(format!(
+            "a sequence needs one kind, or 2 to {CHANNELS_MAX} kinds as its channels"
+        )));
+    }
+    let kinds: Vec<KindName> = names.iter().map(|name| name.parse()).collect::<Result<_, _>>()?;
+    if kinds.len() > 1 && has_acceleration(&kinds) {
+        return Err(invalid("acceleration has its own three channels, and takes no others"));
+    }
+    Ok(kinds)
+}
+
 impl Sequence {
     /// The sequence that a feature's text defines; `None` if it defines something else.
     pub(crate) fn parse(text: &FeatureText) -> Result<Option<Self>, FeatureError> {
         let FeatureText { seconds, samples, rate_hz, stride_s, max_gap_s, .. } = *text;
         if text.aggregate.as_deref() != Some(AGGREGATE) {
-            if samples.is_some() || seconds.or(rate_hz).or(stride_s).or(max_gap_s).is_some() {
+            let has_length = seconds.or(rate_hz).or(stride_s).or(max_gap_s).is_some();
+            if has_length || samples.is_some() || text.channels.is_some() {
                 return Err(invalid(
-                    "seconds, samples, rate_hz, stride_s and max_gap_s need aggregate = \"sequence\"",
+                    "channels, seconds, samples, rate_hz, stride_s and max_gap_s need aggregate = \"sequence\"",
                 ));
             }
             return Ok(None);
@@ -96,6 +126,7 @@ impl Sequence {
         let known = FeatureText {
             name: text.name.clone(),
             kind: text.kind.clone(),
+            channels: text.channels.clone(),
             aggregate: text.aggregate.clone(),
             ttl_us: text.ttl_us,
             seconds,
@@ -110,11 +141,10 @@ impl Sequence {
         }
         if known != *text {
             return Err(invalid(
-                "a sequence takes only kind, seconds or samples, rate_hz, stride_s, max_gap_s and ttl_us",
+                "a sequence takes only kind or channels, seconds or samples, rate_hz, stride_s, max_gap_s and ttl_us",
             ));
         }
-        let kind = text.kind.as_deref().filter(|kind| *kind != "any");
-        let kind: KindName = kind.ok_or_else(|| invalid("a sequence needs one kind"))?.parse()?;
+        let kinds = parse_kinds(text)?;
         let rate_hz =
             rate_hz.filter(|rate| *rate > 0.0 && *rate <= RATE_MAX_HZ).ok_or_else(|| {
                 invalid(format!("a sequence needs rate_hz above 0 and up to {RATE_MAX_HZ}"))
@@ -129,7 +159,7 @@ impl Sequence {
                 "the sequence has {steps} samples: it may have 1 to {STEPS_MAX}"
             )));
         }
-        let is_acceleration = kind.builtin() == Some(Kind::Acceleration);
+        let is_acceleration = has_acceleration(&kinds);
         let most = if is_acceleration { ACCELERATION_MAX_S } else { DURATION_MAX_S };
         let micros = |name: &str, seconds: f64| {
             let micros = (0.01..=most).contains(&seconds).then(|| (seconds * 1e6).round() as i64);
@@ -140,11 +170,18 @@ impl Sequence {
         let stride_us = micros("stride_s", stride_s.unwrap_or(length_s.min(1.0)))?;
         let usual_gap_s = if is_acceleration { 1.0 } else { length_s };
         let max_gap_us = micros("max_gap_s", max_gap_s.unwrap_or(usual_gap_s))?;
-        Ok(Some(Self { kind, steps: steps as usize, rate_hz, stride_us, max_gap_us }))
+        Ok(Some(Self { kinds, steps: steps as usize, rate_hz, stride_us, max_gap_us }))
+    }
+
+    fn kind_names(&self) -> Vec<String> {
+        self.kinds.iter().map(ToString::to_string).collect()
     }
 
     pub(crate) fn write(&self, text: &mut FeatureText) {
-        text.kind = Some(self.kind.to_string());
+        match self.kinds.as_slice() {
+            [only] => text.kind = Some(only.to_string()),
+            _ => text.channels = Some(self.kind_names()),
+        }
         text.aggregate = Some(AGGREGATE.to_owned());
         text.samples = Some(self.steps as u32);
         text.rate_hz = Some(self.rate_hz);
@@ -162,11 +199,11 @@ impl Sequence {
     }
 
     pub fn is_acceleration(&self) -> bool {
-        self.kind.builtin() == Some(Kind::Acceleration)
+        has_acceleration(&self.kinds)
     }
 
     pub fn channels(&self) -> usize {
-        if self.is_acceleration() { AXES } else { 1 }
+        if self.is_acceleration() { AXES } else { self.kinds.len() }
     }
 
     /// Distance between two steps. Nanoseconds keep a rate such as 30 Hz from drifting.
@@ -191,13 +228,13 @@ impl Sequence {
         recordings.next_back().unwrap_or_default()
     }
 
-    /// The window that ends at the last sample, as `[time, channel]`. Steps before the first sample repeat it.
-    fn resample(&self, recording: &[Sample]) -> Vec<f32> {
-        let Some(last) = recording.last() else { return Vec::new() };
-        let (channels, step_ns, mut at) = (self.channels(), self.step_ns(), 0);
+    /// One kind's window that ends at `end_us`, as `[time, axis]`. Steps before the first sample or after the last
+    /// repeat it. The recording is not empty.
+    fn resample(&self, recording: &[Sample], end_us: i64) -> Vec<f32> {
+        let (channels, step_ns, mut at) = (self.channels() / self.kinds.len(), self.step_ns(), 0);
         let mut window = Vec::with_capacity(self.steps * channels);
         for back in (0..self.steps as i64).rev() {
-            let time_us = last.at_us - back * step_ns / 1_000;
+            let time_us = end_us - back * step_ns / 1_000;
             while recording.get(at + 1).is_some_and(|next| next.at_us <= time_us) {
                 at += 1;
             }

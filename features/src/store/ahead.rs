@@ -68,7 +68,7 @@ impl Ahead {
         kind: Option<Kind>,
         as_of_us: i64,
     ) -> impl Iterator<Item = DeviceReading> {
-        let ends = (!self.waiting.is_empty()).then_some((Kind::ALL[0], Kind::Declared(u8::MAX)));
+        let ends = (!self.waiting.is_empty()).then_some((Kind::ALL[0], Kind::Declared(u16::MAX)));
         let owner = move |kind| Owner { entity, slot: slot as u32, kind };
         let range = ends.map(|(first, last)| {
             self.waiting.range(owner(kind.unwrap_or(first))..=owner(kind.unwrap_or(last)))

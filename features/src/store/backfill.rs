@@ -12,8 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::sequences::{RecordedSample, SequenceHistory};
 use crate::store::demands::Demands;
+use crate::store::repair::{self, Repairs};
 use crate::{CodecError, DeviceReading, FeatureView, FrozenStore, Reading, Store};
-use schema::{EntityKind, Kind, Refusal};
+use schema::{EntityKind, Kind, Refusal, Selection};
 
 /// A chunk is closed when it reaches either limit, so that applying it delays no event for long.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -102,6 +103,9 @@ impl Store {
 
     /// Starts, restarts or cancels the backfill. Call it at the end of a log entry that changed the views.
     pub fn plan_backfill(&mut self, through: u64, has_events: bool) {
+        if !self.repairs.is_empty() {
+            return self.start_backfill(through, Demands::with(repair::targets(self), 0));
+        }
         let incomplete = self.demands.iter().filter(|(_, demand)| !demand.covers(demand));
         let targets: BTreeMap<_, _> =
             incomplete.map(|(place, demand)| (*place, demand.with_history())).collect();
@@ -117,30 +121,42 @@ impl Store {
         {
             return;
         }
+        self.start_backfill(through, Demands::with(targets, 0));
+    }
+
+    fn start_backfill(&mut self, through: u64, targets: Demands) {
         let job = Job { through, started_us: self.now_us, progress: Progress::default() };
-        let side = empty_store(&Arc::new(Demands::with(targets, 0)), self.now_us);
+        let side = empty_store(&Arc::new(targets), self.now_us);
         self.backfill = Some(Box::new(Backfill { job, side }));
     }
 
     /// Applies a step of the job that started at log index `through`.
     pub fn step_backfill(&mut self, through: u64, step: Step) -> Result<(), Refusal> {
         let Some(running) = self.backfill.as_mut().filter(|it| it.job.through == through) else {
-            return Err(Refusal::Precondition(format!("backfill {through} is not running")));
+            return Err(Refusal::precondition(format!("backfill {through} is not running")));
         };
         match step {
             Step::Report(progress) => running.job.progress = progress,
             Step::Fill { chunk, percent } => {
                 let chunk = Self::from_bytes(&chunk)
-                    .map_err(|_| Refusal::Invalid("a backfill chunk is damaged".to_owned()))?;
+                    .map_err(|_| Refusal::invalid("a backfill chunk is damaged"))?;
                 running.job.progress = Progress { percent, error: None };
                 for entity in EntityKind::ALL {
-                    self.fill(entity, &chunk);
+                    if self.repairs.is_empty() {
+                        self.fill(entity, &chunk);
+                    } else {
+                        repair::fill(self, entity, &chunk);
+                    }
                 }
             }
             Step::Samples(samples) => {
                 for sample in &samples {
                     sample.apply(self);
                 }
+            }
+            // Views may still wait for their backfill, so the caller plans again.
+            Step::Finish if !self.repairs.is_empty() => {
+                (self.backfill, self.repairs) = (None, Repairs::default());
             }
             Step::Finish => self.finish_backfill(),
         }
@@ -150,7 +166,7 @@ impl Store {
     fn fill(&mut self, entity: EntityKind, chunk: &Self) {
         let Some(Backfill { side, .. }) = self.backfill.as_deref() else { return };
         let (live, recent) = (&mut self.rosters[entity as usize], &side.rosters[entity as usize]);
-        for key in chunk.entities(entity) {
+        for key in chunk.rosters[entity as usize].keys() {
             let Some(slot) = live.intern(key) else { continue };
             for recorded in chunk.all_series(entity, key) {
                 let place = recorded.place();
@@ -193,11 +209,15 @@ impl Store {
 }
 
 /// Which recorded readings a backfill needs for one type of entity.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Needs {
     pub entity: EntityKind,
+    /// `None` is every entity.
+    pub keys: Option<Vec<String>>,
     /// `None` is every kind.
     pub kinds: Option<Vec<String>>,
+    /// The selections of records that some of the kinds stand for.
+    pub selections: Vec<Selection>,
     /// No window reaches further back. Of older readings only the number and each device's newest matter.
     pub windows_from_us: i64,
     /// Readings dated later are left out.
@@ -220,15 +240,18 @@ impl History {
         let running = store.backfill.as_ref()?;
         let mut history = empty_store(&running.side.demands, running.job.started_us);
         history.kinds.clone_from(&store.kinds);
-        Some(Self {
-            store: history,
-            sequence_needs: SequenceHistory::needs(store),
-            sequences: SequenceHistory::default(),
-        })
+        history.repairs.clone_from(&store.repairs);
+        // An entity that has no reading left needs its chunk too.
+        for (entity, key) in store.repairs.entities() {
+            history.slot(entity, key);
+        }
+        let sequence_needs =
+            if store.repairs.is_empty() { SequenceHistory::needs(store) } else { Vec::new() };
+        Some(Self { store: history, sequence_needs, sequences: SequenceHistory::default() })
     }
 
     pub fn needs(&self) -> Vec<Needs> {
-        let Store { demands, now_us, .. } = &self.store;
+        let Store { demands, now_us, repairs, .. } = &self.store;
         let needs = |entity| {
             let own = || demands.iter().filter(move |((of, ..), _)| *of == entity);
             let deepest = own().map(|(_, demand)| demand.reach.deepest()).max()?;
@@ -237,14 +260,16 @@ impl History {
             });
             // A filter has to see every reading, and not only their number.
             let has_filter = own().any(|(_, demand)| demand.selection.is_some());
+            let tiers_from_us = deepest.map_or(*now_us, |window| window.start_us(*now_us));
+            let others = own().filter_map(|((.., part), _)| part.needs_from_us(*now_us));
+            let is_needed = |kind| own().any(|((_, topic, _), _)| topic.kind() == Some(kind));
+            let selections = self.store.kinds.selections().filter(|it| is_needed(it.0));
             Some(Needs {
                 entity,
+                keys: (!repairs.is_empty()).then(|| repairs.keys(entity)),
+                selections: selections.map(|it| it.1.clone()).collect(),
                 kinds: kinds.collect(),
-                windows_from_us: if has_filter {
-                    0
-                } else {
-                    deepest.map_or(*now_us, |window| window.start_us(*now_us))
-                },
+                windows_from_us: if has_filter { 0 } else { others.fold(tiers_from_us, i64::min) },
                 until_us: *now_us,
                 sequence_reach_us: None,
             })
@@ -261,14 +286,20 @@ impl History {
         &mut self,
         owner: (EntityKind, &str),
         kind: &str,
-        reading: DeviceReading,
+        mut reading: DeviceReading,
         older: u32,
     ) {
-        let Some(kind) = self.store.kinds.find(kind) else { return };
+        let Some(kind) = self.store.kinds.find_readable(kind) else { return };
+        if self.store.kinds.selection(kind).is_some() {
+            reading.device = crate::DeviceId::RECORD;
+        }
         let store = &mut self.store;
         let Some(slot) = fold(store, owner, kind, reading).filter(|_| older > 0) else { return };
         store.rosters[owner.0 as usize].edit(slot, |bundle| {
             for kept in store.demands.of_kind(owner.0, kind) {
+                if reading.device == crate::DeviceId::RECORD && kept.topic == crate::Topic::ANY {
+                    continue;
+                }
                 let Some(series) = bundle.find((kept.topic, kept.part)) else { continue };
                 let mut series = series.into_owned();
                 series.head.lifetime = series.head.lifetime.saturating_add(older);

@@ -14,7 +14,7 @@ use crate::EventFilter;
 use crate::aggregates::part::{DeviceId, DeviceReading, Part, of_version_4};
 use crate::aggregates::summary::Reading;
 use crate::store::ahead::{AHEAD_MAX, Ahead, Owner};
-use crate::store::demands::{Demand, Demands, TOPICS};
+use crate::store::demands::{Demand, Demands};
 use crate::store::roster::{FrozenRoster, Roster};
 use crate::store::{Store, demand_of};
 use crate::windows::bundle::{Bundle, TILE_BYTES_MAX, VALUE_MAX_MICROS};
@@ -24,7 +24,10 @@ use crate::windows::zones::{Reach, Zones};
 use schema::{ENTITIES_MAX, EntityKind, Kind, varint};
 
 /// The version byte that stands before a stored store.
-const STORE_VERSION: u8 = 7;
+const STORE_VERSION: u8 = 8;
+/// Has topics and the number of an entity's series in a byte each. It is written wherever they fit, as they always do
+/// within the limits of version 1.1, which reads no later one.
+const STORE_VERSION_NARROW: u8 = 7;
 /// Version 3 knew no counts alone; up to 4, tiles of values were a little longer; up to 5, no series held
 /// what is older than itself, and up to 6 none that had been deepened; nor did values join what was counted.
 const STORE_VERSION_MIN: u8 = 3;
@@ -32,7 +35,7 @@ const STORE_VERSION_LONG: u8 = 4;
 /// In the entity byte of a waiting reading: its device follows it. Not written below level 17.
 const HAS_DEVICE: u8 = 0x80;
 /// How many demands there may be: every place of every entity kind.
-const DEMANDS_MAX: usize = EntityKind::ALL.len() * TOPICS * Part::ALL.len();
+const DEMANDS_MAX: usize = EntityKind::ALL.len() * Topic::CODES * Part::ALL.len();
 
 /// Why a stored store cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -78,7 +81,7 @@ impl Store {
 
     /// The store that [`Store::write`] gave these bytes.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
-        let mut input = Input { bytes, at: 0 };
+        let mut input = Input { bytes, at: 0, width: Width::Byte };
         let store = input.store();
         match store {
             Err(Stop::Version(version)) => Err(CodecError::Version(version)),
@@ -103,15 +106,17 @@ impl FrozenStore {
 
     /// Hands out the bytes of [`FrozenStore::write`] a part at a time.
     pub fn each_part(&self, mut take: impl FnMut(&[u8])) {
-        let mut part = vec![STORE_VERSION];
+        let width = Width::of(&self.demands);
+        let version = if width == Width::Byte { STORE_VERSION_NARROW } else { STORE_VERSION };
+        let mut part = vec![version];
         varint::put_signed(&mut part, self.now_us);
-        put_demands(&mut part, &self.demands);
+        put_demands(&mut part, &self.demands, width);
         let zones = Zones::at(self.now_us);
         for (entity, roster) in EntityKind::ORIGINAL.into_iter().zip(&self.rosters) {
             varint::put(&mut part, roster.keys.len() as u128);
             for (key, series) in roster.keys.texts().zip(roster.series.iter()) {
                 put_text(&mut part, key);
-                put_series(&mut part, series, &zones, (&self.demands, entity));
+                put_series(&mut part, series, &zones, (&self.demands, entity), width);
                 take(&part);
                 part.clear();
             }
@@ -121,13 +126,36 @@ impl FrozenStore {
             let has_device = device != DeviceId::UNKNOWN;
             part.push(owner.entity as u8 | if has_device { HAS_DEVICE } else { 0 });
             varint::put(&mut part, u128::from(owner.slot));
-            part.push(owner.kind.code());
+            varint::put_u64(&mut part, owner.kind.code().into());
             put_reading(&mut part, reading);
             if has_device {
                 varint::put_u64(&mut part, device.0);
             }
         }
         take(&part);
+    }
+}
+
+/// How topics and the number of an entity's series are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Width {
+    Byte,
+    Varint,
+}
+
+impl Width {
+    fn of(demands: &Demands) -> Self {
+        let count = |entity| demands.iter().filter(|(place, _)| place.0 == entity).count();
+        let fits = demands.iter().all(|((_, topic, _), _)| u8::try_from(topic.code()).is_ok())
+            && EntityKind::ALL.into_iter().all(|entity| u8::try_from(count(entity)).is_ok());
+        if fits { Self::Byte } else { Self::Varint }
+    }
+
+    fn put(self, out: &mut Vec<u8>, number: u16) {
+        match self {
+            Self::Byte => out.push(number as u8),
+            Self::Varint => varint::put_u64(out, number.into()),
+        }
     }
 }
 
@@ -141,11 +169,13 @@ fn put_reading(out: &mut Vec<u8>, reading: Reading) {
     varint::put_signed(out, reading.value);
 }
 
-fn put_demands(out: &mut Vec<u8>, demands: &Demands) {
+fn put_demands(out: &mut Vec<u8>, demands: &Demands, width: Width) {
     out.push(demands.generation());
     varint::put(out, demands.iter().count() as u128);
     for ((entity, topic, part), demand) in demands.iter() {
-        out.extend([*entity as u8, topic.code(), *part as u8, demand.generation]);
+        out.push(*entity as u8);
+        width.put(out, topic.code());
+        out.extend([*part as u8, demand.generation]);
         varint::put_signed(out, demand.since_us);
         let (kept, minutes) = demand.reach.parts();
         out.push(kept);
@@ -153,7 +183,7 @@ fn put_demands(out: &mut Vec<u8>, demands: &Demands) {
             varint::put_signed(out, minute);
         }
         if let Some((kind, EventFilter { min, max, except })) = demand.selection {
-            out.push(kind.code());
+            varint::put_u64(out, kind.code().into());
             for micros in [min, max, except] {
                 varint::put_signed(out, micros);
             }
@@ -166,15 +196,17 @@ fn put_series(
     all: &Bundle,
     zones: &Zones,
     (demands, entity): (&Demands, EntityKind),
+    width: Width,
 ) {
     let kept = |series: &Series<'_>| demand_of(demands, entity, series);
-    out.push(all.iter().filter(|series| kept(series).is_some()).count() as u8);
+    width.put(out, all.iter().filter(|series| kept(series).is_some()).count() as u16);
     for series in all.iter() {
         let Some(demand) = kept(&series) else { continue };
         let Some(series) = series.under(demand) else { continue };
         let series = series.pruned(zones, &demand.reach);
         let (topic, part) = series.place();
-        out.extend([topic.code(), part as u8]);
+        width.put(out, topic.code());
+        out.push(part as u8);
         varint::put(out, u128::from(series.lifetime()));
         put_reading(out, series.head.last);
         varint::put(out, series.tiles.len() as u128);
@@ -195,6 +227,7 @@ fn entity_of(code: u8) -> Result<EntityKind, Stop> {
 struct Input<'a> {
     bytes: &'a [u8],
     at: usize,
+    width: Width,
 }
 
 impl<'a> Input<'a> {
@@ -202,6 +235,9 @@ impl<'a> Input<'a> {
         let version = self.byte()?;
         if !(STORE_VERSION_MIN..=STORE_VERSION).contains(&version) {
             return Err(Stop::Version(version));
+        }
+        if version > STORE_VERSION_NARROW {
+            self.width = Width::Varint;
         }
         let now_us = self.signed()?;
         let demands = Arc::new(self.demands()?);
@@ -268,7 +304,7 @@ impl<'a> Input<'a> {
                 return Err(Stop::Damaged);
             }
             let mut before = None;
-            for _ in 0..self.byte()? {
+            for _ in 0..self.number(self.width)? {
                 let place = self.place()?;
                 // Series are in the order of their places, each once.
                 if before.replace(place).is_some_and(|before| before >= place) {
@@ -294,7 +330,7 @@ impl<'a> Input<'a> {
     }
 
     fn place(&mut self) -> Result<(Topic, Part), Stop> {
-        let topic = Topic::from_code(self.byte()?).ok_or(Stop::Damaged)?;
+        let topic = Topic::from_code(self.number(self.width)?).ok_or(Stop::Damaged)?;
         Ok((topic, Part::from_code(self.byte()?).ok_or(Stop::Damaged)?))
     }
 
@@ -305,7 +341,15 @@ impl<'a> Input<'a> {
     }
 
     fn kind(&mut self) -> Result<Kind, Stop> {
-        Kind::from_code(self.byte()?).ok_or(Stop::Damaged)
+        // The kinds of version 1.1 are below 128, where a varint is a byte.
+        Kind::from_code(self.number(Width::Varint)?).ok_or(Stop::Damaged)
+    }
+
+    fn number(&mut self, width: Width) -> Result<u16, Stop> {
+        match width {
+            Width::Byte => self.byte().map(u16::from),
+            Width::Varint => self.count(u16::MAX.into()).map(|it| it as u16),
+        }
     }
 
     fn signed(&mut self) -> Result<i64, Stop> {

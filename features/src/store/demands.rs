@@ -1,7 +1,7 @@
 //! What has to be kept of the readings, and since when it is: what the views in force ask for, and
 //! nothing else.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::EventFilter;
 use crate::aggregates::part::Part;
@@ -18,8 +18,6 @@ pub(crate) type Place = (EntityKind, Topic, Part);
 /// The readings of one kind that pass a filter.
 pub(crate) type Selection = (Kind, EventFilter);
 type FilterTopics = BTreeMap<(EntityKind, Selection), Topic>;
-/// How many codes topics have.
-pub(crate) const TOPICS: usize = 256;
 
 /// One series that every entity of a kind keeps.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,20 +142,23 @@ pub(crate) struct Kept {
     pub(crate) demand: Demand,
 }
 
+/// What is asked for under one topic.
+#[derive(Clone, Debug, Default)]
+struct OfTopic {
+    by_part: [Option<Box<Demand>>; Part::ALL.len()],
+    /// For a kind or [`Topic::ANY`]: what a reading goes into, in the order of the series.
+    kept: Vec<Kept>,
+}
+
 /// Every demand, by place.
 #[derive(Clone, Debug)]
 pub(crate) struct Demands {
     all: BTreeMap<Place, Demand>,
-    /// By place, as [`dense`] numbers them: the demand's place in `list`, one higher; 0 for none.
-    index: Vec<u16>,
-    list: Vec<Demand>,
+    /// By entity kind and the code of a topic, up to the last that is asked for.
+    topics: [Vec<Option<Box<OfTopic>>>; EntityKind::ALL.len()],
     filters: FilterTopics,
     /// How often something was asked for that was not kept; it tells series that were given up.
     generation: u8,
-    /// By entity kind and kind of reading: what a reading goes into, in the order of the series.
-    of_kind: Vec<Vec<Kept>>,
-    /// By entity kind: whether any reading of it is asked for.
-    wanted: [bool; EntityKind::ALL.len()],
 }
 
 impl Demands {
@@ -175,26 +176,26 @@ impl Demands {
     }
 
     pub(crate) fn with(all: BTreeMap<Place, Demand>, generation: u8) -> Self {
-        let mut of_kind = vec![Vec::new(); EntityKind::ALL.len() * Kind::CODES];
-        let mut index = vec![0; EntityKind::ALL.len() * TOPICS * Part::ALL.len()];
+        let mut topics: [Vec<Option<Box<OfTopic>>>; EntityKind::ALL.len()] = Default::default();
         let mut filters = FilterTopics::new();
-        let mut list = Vec::with_capacity(all.len());
-        let mut wanted = [false; EntityKind::ALL.len()];
-        for ((entity, topic, part), demand) in &all {
-            list.push(demand.clone());
-            filters.extend(demand.selection.map(|it| ((*entity, it), *topic)));
-            wanted[*entity as usize] = true;
-            index[dense((*entity, *topic, *part))] = list.len() as u16;
-            let kinds = (0..=u8::MAX).filter_map(Kind::from_code);
-            for kind in kinds.filter(|kind| demand.kind(*topic).is_none_or(|of| of == *kind)) {
-                of_kind[by_kind(*entity, kind)].push(Kept {
-                    topic: *topic,
-                    part: *part,
-                    demand: demand.clone(),
-                });
+        for (&(entity, topic, part), demand) in &all {
+            filters.extend(demand.selection.map(|it| ((entity, it), topic)));
+            let table = &mut topics[entity as usize];
+            entry(table, topic).by_part[part as usize] = Some(Box::new(demand.clone()));
+            let kept = Kept { topic, part, demand: demand.clone() };
+            entry(table, demand.kind(topic).into()).kept.push(kept);
+        }
+        for table in &mut topics {
+            let any = table.get(usize::from(Topic::ANY.code())).and_then(Option::as_ref);
+            let any = any.map_or_default(|it| it.kept.clone());
+            for kept in table.iter_mut().flatten().map(|it| &mut it.kept) {
+                if kept.first().is_some_and(|it| it.topic != Topic::ANY) {
+                    kept.extend_from_slice(&any);
+                    kept.sort_by_key(|it| (it.topic, it.part));
+                }
             }
         }
-        Self { all, index, list, filters, generation, of_kind, wanted }
+        Self { all, topics, filters, generation }
     }
 
     /// What these views ask for from now on. What was kept goes on as it was; what is new begins now.
@@ -236,9 +237,13 @@ impl Demands {
         *self = Self::with(all, self.generation);
     }
 
-    pub(crate) fn get(&self, place: Place) -> Option<&Demand> {
-        let at = usize::from(*self.index.get(dense(place))?);
-        self.list.get(at.checked_sub(1)?)
+    #[inline]
+    fn of_topic(&self, entity: EntityKind, topic: Topic) -> Option<&OfTopic> {
+        self.topics[entity as usize].get(usize::from(topic.code()))?.as_deref()
+    }
+
+    pub(crate) fn get(&self, (entity, topic, part): Place) -> Option<&Demand> {
+        self.of_topic(entity, topic)?.by_part[part as usize].as_deref()
     }
 
     /// The topic under which a kind's readings are kept, or those of them that pass a filter.
@@ -261,12 +266,13 @@ impl Demands {
 
     /// What a reading of an entity goes into.
     pub(crate) fn of_kind(&self, entity: EntityKind, kind: Kind) -> &[Kept] {
-        self.of_kind.get(by_kind(entity, kind)).map_or(&[], Vec::as_slice)
+        let own = self.of_topic(entity, Topic::of(kind));
+        own.or_else(|| self.of_topic(entity, Topic::ANY)).map_or(&[], |it| it.kept.as_slice())
     }
 
     /// Whether any reading of such an entity is asked for.
     pub(crate) fn wants(&self, entity: EntityKind) -> bool {
-        self.wanted[entity as usize]
+        !self.topics[entity as usize].is_empty()
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Place, &Demand)> {
@@ -278,12 +284,10 @@ impl Demands {
     }
 }
 
-fn dense((entity, topic, part): Place) -> usize {
-    (entity as usize * TOPICS + usize::from(topic.code())) * Part::ALL.len() + part as usize
-}
-
-fn by_kind(entity: EntityKind, kind: Kind) -> usize {
-    entity as usize * Kind::CODES + kind.index()
+fn entry(table: &mut Vec<Option<Box<OfTopic>>>, topic: Topic) -> &mut OfTopic {
+    let at = usize::from(topic.code());
+    table.resize(table.len().max(at + 1), None);
+    table[at].get_or_insert_default()
 }
 
 /// What views ask for at a place.
@@ -303,6 +307,8 @@ fn wanted<'a>(
     mut filters: FilterTopics,
 ) -> BTreeMap<Place, Wish> {
     let mut all: BTreeMap<Place, Wish> = BTreeMap::new();
+    let taken: BTreeSet<_> = filters.iter().map(|((entity, _), topic)| (*entity, *topic)).collect();
+    let mut unused = EntityKind::ALL.map(|_| Topic::for_filters());
     // The newest reading of each kind is what a portrait shows of a resident; a device's own state is
     // none of it.
     for kind in Kind::ALL
@@ -311,7 +317,7 @@ fn wanted<'a>(
     {
         all.insert((EntityKind::Resident, Topic::of(*kind), Part::Values), Wish::default());
     }
-    for view in views {
+    for view in views.flat_map(FeatureView::with_joined) {
         for feature in view.definitions() {
             let Source::Window { kind, aggregate, window, filter, .. } = &feature.source else {
                 continue;
@@ -321,12 +327,13 @@ fn wanted<'a>(
             if let Some(selection) = selection {
                 // The unfiltered series says whether the sensor has reported at all.
                 all.entry((entity, topic, Part::Values)).or_default();
-                let is_free =
-                    |it: &Topic| filters.iter().all(|(of, used)| of.0 != entity || used != it);
-                let Some(free) = Topic::for_filters().find(is_free) else { continue };
-                topic = *filters.entry((entity, selection)).or_insert(free);
+                let known = filters.get(&(entity, selection)).copied();
+                let free = || unused[entity as usize].find(|it| !taken.contains(&(entity, *it)));
+                let Some(filtered) = known.or_else(free) else { continue };
+                filters.insert((entity, selection), filtered);
+                topic = filtered;
             }
-            let deepest = window.filter(|_| aggregate.needs_tiles()).map(Window::tier);
+            let (own, deepest) = (aggregate.part_in(*window), aggregate.tier_in(*window));
             let mut want = |part, deepest: Option<Window>| {
                 let held = all.entry((entity, topic, part)).or_default();
                 held.selection = selection;
@@ -335,9 +342,9 @@ fn wanted<'a>(
                 held.values |=
                     part != Part::Values || aggregate.needs_values() && deepest.is_some();
             };
-            want(aggregate.part(), deepest);
+            want(own, deepest);
             // Whether there was ever a reading is known by the newest one.
-            want(Part::Values, deepest.filter(|_| aggregate.part() == Part::Values));
+            want(Part::Values, deepest.filter(|_| own == Part::Values));
         }
     }
     all

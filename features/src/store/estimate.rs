@@ -3,7 +3,7 @@
 use super::Store;
 use super::demands::Demands;
 use crate::Window;
-use crate::aggregates::part::Part;
+use crate::aggregates::part::{HalfLife, Part};
 use crate::sequences::{READING_BYTES, TAIL_BYTES_MAX};
 use crate::views::view::FeatureView;
 use schema::calendar::DAY_US;
@@ -78,7 +78,10 @@ pub fn totals(store: &Store, views: &[&FeatureView]) -> Vec<Addition> {
 
 fn needs(store: &Store, views: &[&FeatureView], counts_kept: bool) -> Vec<Addition> {
     let mut all = Vec::new();
-    for (&place, demand) in Demands::of(views.iter().copied(), &store.kinds).iter() {
+    let mut kinds = store.kinds.clone();
+    let selected = store.kinds.selections().map(|it| it.1);
+    kinds.select(&selected.chain(views.iter().flat_map(|it| it.selections())).collect::<Vec<_>>());
+    for (&place, demand) in Demands::of(views.iter().copied(), &kinds).iter() {
         let kept = store.demands.matching(place, demand).filter(|_| counts_kept);
         let kept = kept.map(|it| it.reach.deepest());
         let wanted = demand.reach.deepest();
@@ -87,13 +90,14 @@ fn needs(store: &Store, views: &[&FeatureView], counts_kept: bool) -> Vec<Additi
             all.push(Addition { entity: place.0, kind: demand.kind(place.1), growth });
         }
     }
-    let sequences =
-        views.iter().flat_map(|view| view.sequences().iter().map(|it| (view.entity(), &it.1)));
+    let sequences = views.iter().flat_map(|view| {
+        view.sequence_kinds().map(|(name, sequence)| (view.entity(), name, sequence))
+    });
     let mut sequences: Vec<_> = sequences.collect();
-    sequences.sort_by_key(|(entity, it)| (*entity as usize, it.kind.as_str(), -it.reach_us()));
-    sequences.dedup_by_key(|(entity, it)| (*entity, it.kind));
-    for (entity, sequence) in sequences {
-        let Some(kind) = store.kinds.resolve(&sequence.kind) else { continue };
+    sequences.sort_by_key(|&(entity, name, it)| (entity as usize, name.as_str(), -it.reach_us()));
+    sequences.dedup_by_key(|(entity, name, _)| (*entity, *name));
+    for (entity, name, sequence) in sequences {
+        let Some(kind) = store.kinds.resolve(name) else { continue };
         let kept_us = if counts_kept { store.samples.reach_us(entity, kind) } else { 0 };
         let wanted_us = sequence.reach_us();
         if kept_us < wanted_us {
@@ -107,7 +111,17 @@ fn needs(store: &Store, views: &[&FeatureView], counts_kept: bool) -> Vec<Additi
 
 /// Each stretch between two windows has a tile for every hop with a reading.
 fn series_bytes(part: Part, deepest: Option<Window>, per_day: f64) -> f64 {
-    let (mut from_us, mut bytes) = (0, HEAD_BYTES);
+    let tiles_within = |reach_us: i64, width_us: i64| {
+        (per_day * reach_us as f64 / DAY_US as f64).min((reach_us / width_us) as f64)
+    };
+    let untiered_bytes = match (part, HalfLife::of_part(part)) {
+        (_, Some(it)) => 20.0 * tiles_within(it.horizon_us(), it.length().length_us()),
+        (Part::Seconds, _) => 10.0 * tiles_within(Window::M5.length_us(), 1_000_000),
+        (Part::Quarters, _) => 10.0 * tiles_within(DAY_US, Window::TODAY.hop_us()),
+        (Part::Total, _) => 20.0,
+        _ => 0.0,
+    };
+    let (mut from_us, mut bytes) = (0, HEAD_BYTES + untiered_bytes);
     for window in Window::ALL.into_iter().filter(|it| Some(*it) <= deepest) {
         let stretch_us = window.length_us() - std::mem::replace(&mut from_us, window.length_us());
         let readings = per_day * stretch_us as f64 / DAY_US as f64;

@@ -7,6 +7,7 @@ pub(crate) mod demands;
 pub mod estimate;
 pub(crate) mod lookahead;
 pub(crate) mod reading;
+pub mod repair;
 pub(crate) mod roster;
 
 use std::sync::{Arc, LazyLock};
@@ -62,6 +63,8 @@ pub struct Store {
     /// Bytes of tiles while they are being written.
     pub(crate) scratch: Vec<u8>,
     pub(crate) backfill: Option<Box<Backfill>>,
+    /// It has its own section in a snapshot.
+    pub repairs: repair::Repairs,
 }
 
 impl Default for Store {
@@ -97,6 +100,7 @@ impl Store {
             unswept_us: 0,
             scratch: Vec::new(),
             backfill: None,
+            repairs: repair::Repairs::default(),
         }
     }
 
@@ -104,6 +108,7 @@ impl Store {
     /// readings that come; what nobody asks for any more is given up.
     pub fn serve<'a>(&mut self, views: impl Iterator<Item = &'a FeatureView>) {
         let views: Vec<_> = views.collect();
+        self.kinds.select(&views.iter().flat_map(|view| view.selections()).collect::<Vec<_>>());
         self.samples.serve(&views, &self.kinds);
         let views = views.into_iter();
         let is_untouched = self.rosters.iter().all(|roster| roster.len() == 0);
@@ -351,7 +356,7 @@ impl Store {
         let slot = self.rosters[entity as usize].find(key)?;
         let place = (Topic::from(kind), Part::Values);
         let demand = self.demands.get((entity, place.0, place.1))?;
-        if window > demand.reach.deepest() {
+        if window > demand.reach.deepest() || window.is_some_and(|it| !it.has_hop_of_tier()) {
             return None;
         }
         let as_of_us = as_of_us.max(self.now_us);
@@ -424,7 +429,12 @@ impl Store {
 
     /// The keys of the entities of a kind, in the order of first sight.
     pub fn entities(&self, entity: EntityKind) -> impl Iterator<Item = &str> {
-        self.rosters[entity as usize].keys()
+        self.rosters[entity as usize].keys().filter(|key| !schema::composite_key::is_joined(key))
+    }
+
+    /// How many of the slots of devices are those of composite keys.
+    pub fn composite_key_count(&self) -> usize {
+        self.rosters[EntityKind::Device as usize].composite_count
     }
 
     pub fn entity_count(&self, entity: EntityKind) -> usize {
@@ -442,12 +452,15 @@ impl Store {
         size_of::<Self>() + rosters + self.ahead.heap_bytes() + self.samples.bytes()
     }
 
-    /// Drops all readings of an entity. Its slot stays.
+    /// Drops all readings of an entity, and of a resident those of their composite keys too. The slots stay.
     pub fn erase(&mut self, entity: EntityKind, key: &str) {
-        let Some(slot) = self.find(entity, key) else { return };
-        self.rosters[entity as usize].edit(slot, |all| *all = Bundle::default());
-        self.ahead.erase(entity, slot as u32);
-        self.samples.erase(entity, slot as u32);
+        let roster = &mut self.rosters[entity as usize];
+        let joined = (entity == EntityKind::Resident).then(|| roster.forget_composite_keys(key));
+        for slot in joined.into_iter().flatten().chain(roster.find(key)) {
+            roster.edit(slot, |all| *all = Bundle::default());
+            self.ahead.erase(entity, slot as u32);
+            self.samples.erase(entity, slot as u32);
+        }
     }
 }
 

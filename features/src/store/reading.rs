@@ -3,6 +3,7 @@
 mod batch;
 mod derived;
 mod incidents;
+mod joins;
 mod windows;
 
 pub use batch::RowBatch;
@@ -16,11 +17,11 @@ use crate::store::Store;
 use crate::store::lookahead::{OWN_ROWS, own_rows};
 use crate::views::clock::Clock;
 use crate::views::column::{SiteField, Transform};
-use crate::views::plan::Plan;
+use crate::views::plan::{Plan, RowPlan};
 use crate::views::vector::{FeatureRows, FeatureVector, Payload, Status};
 use crate::views::view::FeatureView;
-use crate::windows::bundle::Bundle;
-use crate::windows::zones::Zones;
+use crate::windows::bundle::{Bundle, TopicFilter};
+use crate::windows::zones::{Edges, Zones};
 use schema::{CellRef, Cells, Key, RowSource, site};
 
 /// Who is asked about, and with what.
@@ -32,6 +33,8 @@ pub struct Asked<'a> {
     pub rows: &'a dyn RowSource,
     /// Values of the request, in the order of [`FeatureView::request`]; those left out are not sent.
     pub request: &'a [Option<f64>],
+    /// The keys of other entities, each after its name in [`FeatureView::request_keys`].
+    pub keys: &'a [(String, String)],
 }
 
 /// A value that a caller puts in the place of a feature.
@@ -54,7 +57,7 @@ impl Store {
         as_of_us: i64,
         rows: &dyn RowSource,
     ) -> FeatureVector {
-        self.read_asked(view, &Asked { key, as_of_us, rows, request: &[] })
+        self.read_asked(view, &Asked { key, as_of_us, rows, request: &[], keys: &[] })
     }
 
     /// [`Store::read`] with values of the request.
@@ -83,7 +86,7 @@ impl Store {
         rows: &dyn RowSource,
         into: &mut FeatureRows,
     ) -> bool {
-        self.read_asked_into(view, &Asked { key, as_of_us, rows, request: &[] }, into)
+        self.read_asked_into(view, &Asked { key, as_of_us, rows, request: &[], keys: &[] }, into)
     }
 
     /// [`Store::read_into`] with values of the request.
@@ -161,14 +164,14 @@ impl Store {
         slot: usize,
         as_of_us: i64,
     ) -> bool {
-        let topics = self.rosters[view.entity() as usize].series(slot).map(Bundle::topics);
+        let bundle = self.rosters[view.entity() as usize].series(slot);
         let is_waiting = |topic: Topic| {
             self.ahead.reached((view.entity(), slot), topic.kind(), as_of_us).next().is_some()
         };
         let kinds = view.definitions().iter().filter_map(|it| it.source.kind_of_table(table));
-        kinds.filter_map(|kind| Topic::named(Some(&kind), &self.kinds)).any(|topic| {
-            topics.is_some_and(|it| it[usize::from(topic.code())]) || is_waiting(topic)
-        })
+        kinds
+            .filter_map(|kind| Topic::named(Some(&kind), &self.kinds))
+            .any(|topic| bundle.is_some_and(|it| it.has(topic)) || is_waiting(topic))
     }
 
     /// Appends a row with its helpers, in which only the expressions are still missing.
@@ -200,7 +203,7 @@ impl Store {
             // Most entities lack most kinds. A later time may also see readings that are not in a series yet.
             let bundle =
                 self.rosters[entity as usize].series(slot).filter(|_| as_of_us == self.now_us);
-            let topics = bundle.map_or([true; 256], Bundle::topics);
+            let topics = bundle.map_or(TopicFilter::ALL, Bundle::topics);
             for series in &plan.series {
                 self.read_series((entity, slot), series, &topics, &mut row);
             }
@@ -220,14 +223,17 @@ impl Store {
         is_known = is_known || entity.table_place().is_some_and(row_is_there);
         if is_known {
             for chronicle in &plan.chronicles {
-                let at = (as_of_us, row.zones);
+                let edges = row.edges;
                 let mut put = |feature, value, at_us| row.put(feature, value, at_us);
-                chronicle.read((key, asked.rows), at, &mut put);
+                chronicle.read((key, asked.rows), &edges, &mut put);
             }
             for (feature, kind, score) in &plan.scores {
                 if let Some((value, at_us)) = score.read(*kind, asked.key, asked.rows) {
                     row.put(*feature, value, at_us);
                 }
+            }
+            for join in view.joins() {
+                joins::read(self, join, asked, &mut row);
             }
             for each in &plan.incidents {
                 incidents::correct(self, (entity, slot), each, asked, &mut row);
@@ -247,8 +253,7 @@ struct Row<'a> {
     plan: &'a Plan,
     clock: Clock<'a>,
     as_of_us: i64,
-    /// Where each window begins.
-    zones: Zones,
+    edges: Edges<'a>,
     values: &'a mut [f32],
     statuses: &'a mut [Status],
     event_times_us: &'a mut [i64],
@@ -271,7 +276,7 @@ impl<'a> Row<'a> {
             plan,
             clock: Clock { cluster, utc_offset_h: plan.utc_offset_h },
             as_of_us,
-            zones,
+            edges: Edges { as_of_us, zones, time_zone: cluster },
             values: &mut into.values[from..],
             statuses: &mut into.statuses[from..],
             event_times_us: &mut into.event_times_us[from..],
@@ -299,6 +304,13 @@ impl<'a> Row<'a> {
         self.values[feature] = value as f32;
         self.statuses[feature] = if stale { Status::Stale } else { Status::Present };
         self.event_times_us[feature] = at_us;
+    }
+
+    /// Keeps a vector of that length as the feature's payload, and gives the length as its value.
+    fn put_vector(&mut self, feature: usize, text: &str, length: u16) -> Option<f64> {
+        let numbers = site::vector::parse(text).filter(|it| it.len() == usize::from(length))?;
+        self.payloads.insert(self.from + feature, Payload::Sequence(numbers));
+        Some(f64::from(length))
     }
 
     /// Says whether any row was there.
@@ -358,25 +370,39 @@ impl<'a> Row<'a> {
                 Some(CellRef::Time(at_us)) => at_us,
                 _ => 0,
             };
-            for feature in &row.features {
-                let cell = cells[feature.cell];
-                let value = match (&feature.transform, cell, &found) {
-                    (Transform::AnyOf(codes), CellRef::List(_), Some(stored)) => {
-                        codes.in_list(stored.clone(), row.columns[feature.cell - row.first])
-                    }
-                    (transform, ..) => {
-                        transform.apply_in(self.clock.cluster.or_utc(), cell, self.as_of_us)
-                    }
-                };
-                if let Some(value) = value {
-                    self.put(feature.feature, value, held_us);
-                    if let (Transform::Text, CellRef::Text(text)) = (&feature.transform, cell) {
-                        self.payloads.insert(self.from + feature.feature, Payload::text(text));
-                    }
+            self.put_cells(row, cells, found.as_ref(), held_us);
+        }
+        is_known
+    }
+
+    /// The features that come from one register row.
+    fn put_cells(
+        &mut self,
+        row: &RowPlan,
+        cells: &[CellRef<'_>],
+        stored: Option<&Cells<'_>>,
+        held_us: i64,
+    ) {
+        for feature in &row.features {
+            let cell = cells[feature.cell];
+            let value = match (&feature.transform, cell, stored) {
+                (Transform::AnyOf(codes), CellRef::List(_), Some(stored)) => {
+                    codes.in_list(stored.clone(), row.columns[feature.cell - row.first])
+                }
+                (Transform::Vector(length), CellRef::Text(text), _) => {
+                    self.put_vector(feature.feature, text, *length)
+                }
+                (transform, ..) => {
+                    transform.apply_in(self.clock.cluster.or_utc(), cell, self.as_of_us)
+                }
+            };
+            if let Some(value) = value {
+                self.put(feature.feature, value, held_us);
+                if let (Transform::Text, CellRef::Text(text)) = (&feature.transform, cell) {
+                    self.payloads.insert(self.from + feature.feature, Payload::text(text));
                 }
             }
         }
-        is_known
     }
 }
 

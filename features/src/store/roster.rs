@@ -9,7 +9,7 @@ use crate::windows::bundle::Bundle;
 use crate::windows::series::{Head, Landing, Series};
 use crate::windows::topic::Topic;
 use crate::windows::zones::Zones;
-use schema::{ENTITIES_MAX, Interner, Key, Keys, Paged};
+use schema::{ENTITIES_MAX, Interner, Key, Keys, Paged, composite_key};
 
 /// Entities in the order of first sight, each with its series in the order of their places.
 #[derive(Clone, Debug, Default)]
@@ -18,6 +18,8 @@ pub(crate) struct Roster {
     series: Paged<Bundle>,
     /// What the series have on the heap.
     series_bytes: usize,
+    /// How many of the keys are composite.
+    pub(crate) composite_count: usize,
 }
 
 /// What a snapshot says of a roster; shares everything with it.
@@ -83,8 +85,28 @@ impl Roster {
         let slot = if self.len() < ENTITIES_MAX { self.keys.intern(key) } else { self.find(key) }?;
         if slot == self.series.len() {
             self.series.push(Bundle::default());
+            self.composite_count += usize::from(composite_key::is_joined(key));
         }
         Some(slot)
+    }
+
+    /// Makes the composite keys with this first part unknown. Returns their slots, which nobody gets again.
+    pub(crate) fn forget_composite_keys(&mut self, first: &str) -> Vec<usize> {
+        if self.composite_count == 0 {
+            return Vec::new();
+        }
+        let prefix = composite_key::prefix_of(first);
+        let slots: Vec<_> =
+            (0..self.len()).filter(|slot| self.key(*slot).starts_with(&prefix)).collect();
+        if !slots.is_empty() {
+            let mut kept = Interner::default();
+            for (slot, key) in self.keys().enumerate() {
+                let erased = key.starts_with(&prefix).then(|| composite_key::erased(slot));
+                kept.intern(erased.as_deref().unwrap_or(key));
+            }
+            self.keys = kept;
+        }
+        slots
     }
 
     pub(crate) fn series(&self, slot: usize) -> Option<&Bundle> {
@@ -119,6 +141,9 @@ impl Roster {
         for Kept { topic, part, demand } in
             kept.iter().filter(|it| it.demand.takes(reading.reading.value))
         {
+            if reading.device == crate::DeviceId::RECORD && *topic == Topic::ANY {
+                continue;
+            }
             let place = (*topic, *part);
             // Both lists stand in the same order.
             at = all.seek(at, place);

@@ -9,7 +9,7 @@ use crate::views::column::{ColumnPath, PathError, Step, find_column};
 use crate::views::row_filter::{RowFilter, VALUES_MAX};
 use crate::views::view::{FeatureDef, Source};
 use crate::windows::window::Window;
-use crate::windows::zones::Zones;
+use crate::windows::zones::Edges;
 use schema::derived::CASE_COLUMNS_OMITTED;
 use schema::table::{Column, ColumnType, Table};
 use schema::{
@@ -256,8 +256,8 @@ struct RowsPlan {
 }
 
 impl RowsPlan {
-    fn start_us(&self, zones: &Zones) -> i64 {
-        self.window.map_or(0, |window| zones.start_us(window))
+    fn start_us(&self, edges: &Edges<'_>) -> i64 {
+        self.window.map_or(0, |window| edges.start_us(window))
     }
 
     /// The cell in millionths; nothing where the row says nothing for this feature.
@@ -290,10 +290,11 @@ impl ChroniclePlan {
     pub(crate) fn read(
         &self,
         (key, rows): (Key<'_>, &dyn RowSource),
-        (as_of_us, zones): (i64, Zones),
+        edges: &Edges<'_>,
         put: &mut dyn FnMut(usize, f64, i64),
     ) {
-        let starts_us = self.features.iter().map(|plan| plan.start_us(&zones));
+        let as_of_us = edges.as_of_us;
+        let starts_us = self.features.iter().map(|plan| plan.start_us(edges));
         let from_us = starts_us.min().unwrap_or(as_of_us);
         let Some(query) = self.selection.query(key, rows, (from_us, as_of_us)) else { return };
         let rows = rows.select(&query);
@@ -306,7 +307,7 @@ impl ChroniclePlan {
                     (at_us, cells.clone().nth(plan.column).unwrap_or_default())
                 }));
             }
-            let start_us = plan.start_us(&zones);
+            let start_us = plan.start_us(edges);
             let (mut all, mut values) = (Summary::default(), Vec::new());
             for &(at_us, cell) in column.iter().filter(|(at_us, _)| **at_us >= start_us) {
                 if let Some(value) = plan.value(cell) {

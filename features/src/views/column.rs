@@ -91,7 +91,7 @@ pub enum PathError {
     #[error("transform {transform} cannot read column {column}, which holds {kind:?}")]
     Transform { transform: Transform, column: String, kind: ColumnType },
     #[error(
-        "transform {0:?} is unknown: it is number, length, years_since, is_true, text, equals:TEXT or any_of:CODE|CODE* (up to {CODES_MAX})"
+        "transform {0:?} is unknown: it is number, length, years_since, is_true, text, vector:LENGTH, equals:TEXT or any_of:CODE|CODE* (up to {CODES_MAX})"
     )]
     UnknownTransform(String),
     #[error("column {0} identifies a person and must stay erasable: it cannot be a text feature")]
@@ -165,18 +165,35 @@ impl ColumnPath {
         self.steps.last_mut()?.column = match transform {
             Transform::Number | Transform::IsTrue | Transform::Length => site::NUMBER,
             Transform::YearsSince => site::DAY,
-            Transform::Equals(_) | Transform::OneOf(_) | Transform::AnyOf(_) | Transform::Text => {
-                site::TEXT
-            }
+            Transform::Equals(_)
+            | Transform::OneOf(_)
+            | Transform::AnyOf(_)
+            | Transform::Text
+            | Transform::Vector(_) => site::TEXT,
         };
         Some(())
     }
 
     /// Whether the site has declared what the path reads.
     pub fn check_declared(&self, site: &Site, transform: &Transform) -> Result<(), PathError> {
+        self.check_fields(site, transform, self.site.len())
+    }
+
+    /// The same for a path that ends at a key.
+    pub(crate) fn check_link(&self, site: &Site) -> Result<(), PathError> {
+        self.check_fields(site, &Transform::Text, self.site.len() + 1)
+    }
+
+    /// Of `length` columns, all but the last hold a key.
+    fn check_fields(
+        &self,
+        site: &Site,
+        transform: &Transform,
+        length: usize,
+    ) -> Result<(), PathError> {
         let column = self.steps.last().map(|step| step.column);
         for (at, own) in self.site.iter().enumerate() {
-            let is_last = at + 1 == self.site.len();
+            let is_last = at + 1 == length;
             let why = match site.field(&own.field) {
                 None => "is not declared: see `hearth site list`",
                 Some((table, ..)) if at > 0 && !table.can_be_linked() => {
@@ -194,6 +211,11 @@ impl ColumnPath {
                     continue;
                 }
                 Some(_) if !is_last => "cannot hold a key, which is a text or a whole number",
+                Some((_, ValueType::Vector(length), _))
+                    if *transform != Transform::Vector(length) =>
+                {
+                    "holds vectors: its transform is vector:LENGTH, with the declared length"
+                }
                 Some((_, ValueType::Timestamp, _)) => "holds timestamps: a feature needs a date",
                 Some((_, kind, _))
                     if Some(kind.position()) == column && transform.reads(kind.column_type()) =>

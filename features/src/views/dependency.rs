@@ -93,13 +93,14 @@ impl FeatureView {
     /// Refuses a view that reads columns of the site's own which are not declared so, or another table's events.
     pub fn check_declared(&self, site: &site::Site) -> Result<(), String> {
         self.site_table().map_or(Ok(()), |table| site.check_entities(table))?;
+        self.joins().iter().try_for_each(|join| join.check_declared(site))?;
         self.definitions().iter().try_for_each(|feature| match &feature.source {
             Source::Column { path, transform } => path
                 .check_declared(site, transform)
                 .map_err(|why| format!("feature {}: {why}", feature.name)),
             source => {
-                let owner = source.kind().and_then(|kind| site.table_of_kind(kind.as_str()));
-                match owner.zip(self.site_table()).filter(|(owner, own)| owner.name != *own) {
+                let owners = source.kinds().iter().filter_map(|it| site.table_of_kind(it.as_str()));
+                match owners.filter_map(|it| Some((it, self.site_table()?))).find(|(owner, own)| owner.name != *own) {
                     Some((owner, own)) => Err(format!(
                         "feature {}: its events have the keys of {}, which are not those of {own}: send them for {own} too",
                         feature.name, owner.name
@@ -138,6 +139,19 @@ impl FeatureView {
                 }
                 Source::Score(score) => {
                     columns.extend(score.via_steps().iter().map(named).chain([("score", "score")]));
+                }
+                Source::Joined(_) => {
+                    for join in self.joins() {
+                        let Some(own) = join.positions.iter().position(|it| *it == at) else {
+                            continue;
+                        };
+                        columns.extend(join.view.source_columns(own));
+                        for path in join.key.paths() {
+                            columns.extend(
+                                path.site_fields().iter().filter_map(|it| it.field.split_once('.')),
+                            );
+                        }
+                    }
                 }
                 Source::Expression(expression) => {
                     let inputs = expression.names().iter();

@@ -44,7 +44,9 @@ impl FromStr for EventFilter {
     type Err = FeatureError;
 
     fn from_str(text: &str) -> Result<Self, FeatureError> {
-        text.to_ascii_lowercase()
+        schema::category::with_codes(text)
+            .ok_or(FeatureError::EventFilter)?
+            .to_ascii_lowercase()
             .split(" and ")
             .try_fold(Self::ALL, Self::and)
             .ok_or(FeatureError::EventFilter)

@@ -3,30 +3,38 @@
 use std::collections::BTreeSet;
 
 use crate::aggregates::part::Part;
-use crate::views::view::{FeatureView, Source, ViewError};
-use crate::{Aggregate, RowsColumn};
-use schema::{Kind, KindName, Kinds};
+use crate::views::view::{FeatureDef, FeatureError, FeatureView, Source, ViewError};
+use crate::{Aggregate, RowsColumn, Topic};
+use schema::{EntityKind, Kind, KindName, KindSet, Kinds, Selection, selection};
 
-/// The store counts the series of an entity in one byte, and built-in kinds may take their full share of
-/// the original parts. Their other series count against this limit.
-const DECLARED_SERIES_MAX: usize = u8::MAX as usize - (Kind::ALL.len() + 1) * Part::ORIGINAL;
-// Each filter also needs a topic, whose codes follow those of the kinds.
-const _: () = assert!(DECLARED_SERIES_MAX <= u8::MAX as usize - Kind::CODES);
+/// Series of one kind of entity, beside the original parts of built-in kinds.
+const SERIES_MAX: usize = 8_192;
+/// Version 1.1 counts the series of an entity in one byte, and built-in kinds may take their full share.
+const OLD_SERIES_MAX: usize = u8::MAX as usize - (Kind::ALL.len() + 1) * Part::ORIGINAL;
+/// Filters by value of one kind of entity. Each needs a topic that no kind has.
+const FILTERS_MAX: usize = 1_024;
+const _: () = assert!(FILTERS_MAX <= Topic::CODES - Kind::CODES);
 
 impl Source {
-    /// The kind of events that it names.
-    pub fn kind(&self) -> Option<KindName> {
+    /// The kinds of events that it names.
+    pub fn kinds(&self) -> &[KindName] {
         match self {
-            Self::Window { kind, .. } => *kind,
-            Self::Sequence(sequence) => Some(sequence.kind),
-            _ => None,
+            Self::Window { kind, .. } => kind.as_slice(),
+            Self::Sequence(sequence) => &sequence.kinds,
+            _ => &[],
         }
+    }
+
+    /// The first of [`Self::kinds`].
+    pub fn kind(&self) -> Option<KindName> {
+        self.kinds().first().copied()
     }
 
     /// The kind of a window, if it belongs to this declared table. Its first event makes a key an entity.
     pub fn kind_of_table(&self, table: &str) -> Option<KindName> {
         let Self::Window { kind: Some(kind), .. } = self else { return None };
-        kind.as_str().strip_prefix(table)?.starts_with("__").then_some(*kind)
+        let is_own = kind.as_str().strip_prefix(table).is_some_and(|rest| rest.starts_with("__"));
+        (is_own || kind.as_str().starts_with(selection::PREFIX)).then_some(*kind)
     }
 
     /// The cases that `incidents` reads: those of the same kind as its readings.
@@ -39,42 +47,133 @@ impl Source {
         RowsColumn::parse("alert", "closed_as", None, Some(&filter)).ok()
     }
 
+    /// Whether it has an aggregate or a window that version 1.1 cannot read.
+    pub fn has_new_aggregate(&self) -> bool {
+        let is_new =
+            |window: &Option<crate::Window>| window.is_some_and(|it| !it.has_hop_of_tier());
+        match self {
+            Self::Window { aggregate, window: None, .. } => !aggregate.is_lifelong(),
+            Self::Window { window, .. } | Self::Rows { window, .. } => is_new(window),
+            _ => false,
+        }
+    }
+
     /// Whether an event of that kind can change the value.
     pub fn reads_kind(&self, name: &str) -> bool {
         matches!(self, Self::Window { kind: None, .. })
-            || self.kind().is_some_and(|kind| kind.as_str() == name)
+            || self.kinds().iter().any(|kind| kind.as_str() == name)
+    }
+
+    /// Adds the kinds whose events can change the value.
+    pub fn add_kinds_to(&self, set: &mut KindSet, kinds: &Kinds) {
+        if matches!(self, Self::Window { kind: None, .. }) {
+            set.insert(None);
+        }
+        for kind in self.kinds().iter().filter_map(|name| kinds.resolve(name)) {
+            set.insert(Some(kind));
+        }
+    }
+}
+
+/// Refuses a kind that is unknown or retired.
+fn kind_in_use(kinds: &Kinds, name: &str) -> Result<Kind, FeatureError> {
+    let kind = kinds.parse(name)?;
+    kinds.check_in_use(kind).map_err(|why| FeatureError::Record(why.to_string()))?;
+    Ok(kind)
+}
+
+impl FeatureDef {
+    /// `entity` is that of the view, as it is written.
+    fn check_kinds(&self, kinds: &Kinds, entity: &str) -> Result<(), FeatureError> {
+        use Aggregate::{Count, Distinct, First, GapMaxS, Last, RatePerH, TimeSinceS};
+        let Some(selection) = &self.selection else {
+            for name in self.source.kinds() {
+                if kinds.fields(kind_in_use(kinds, name.as_str())?).is_some() {
+                    let why =
+                        format!("{name} is a kind of records: write record and key, not kind");
+                    return Err(FeatureError::Record(why));
+                }
+            }
+            return Ok(());
+        };
+        let record = &selection.record;
+        let fields = kinds.fields(kind_in_use(kinds, record)?);
+        let fields =
+            fields.ok_or_else(|| format!("{record} has no fields: write kind, not record"));
+        let is_number =
+            fields.and_then(|it| selection.check(it, entity)).map_err(FeatureError::Record)?;
+        match self.source {
+            Source::Window { aggregate: Aggregate::LastMax | Aggregate::LastMin, .. } => {
+                Err(FeatureError::Record("records come from no device: take last".to_owned()))
+            }
+            Source::Window {
+                aggregate: Count | Distinct | First | GapMaxS | Last | RatePerH | TimeSinceS,
+                ..
+            } => Ok(()),
+            _ if is_number => Ok(()),
+            _ => Err(FeatureError::Record(
+                "a text can be counted and timed, and has a first and a last".to_owned(),
+            )),
+        }
     }
 }
 
 impl FeatureView {
+    /// What it takes from records, also for other entities.
+    pub fn selections(&self) -> impl Iterator<Item = &Selection> {
+        self.with_joined().flat_map(Self::definitions).filter_map(|it| it.selection.as_ref())
+    }
+
+    /// Whether it names this kind, also for other entities.
+    pub fn names_kind(&self, name: &str) -> bool {
+        let mut sources = self.with_joined().flat_map(Self::definitions).map(|it| &it.source);
+        sources.any(|source| source.kinds().iter().any(|it| it.as_str() == name))
+            || self.selections().any(|it| it.record == name)
+    }
+
     /// Refuses a view that names an unknown kind, or that needs more series than `earlier` views have left.
     pub fn check_kinds<'a>(
         &'a self,
         kinds: &Kinds,
         earlier: impl Iterator<Item = &'a FeatureView>,
     ) -> Result<(), ViewError> {
-        for feature in self.definitions() {
-            if let Some(Err(why)) = feature.source.kind().map(|name| kinds.parse(name.as_str())) {
-                return Err(ViewError::Feature { feature: feature.name.clone(), why: why.into() });
+        for view in self.with_joined() {
+            for feature in view.definitions() {
+                let checked = feature.check_kinds(kinds, view.entity_name());
+                checked.map_err(|why| ViewError::Feature { feature: feature.name.clone(), why })?;
             }
         }
-        let views = earlier.filter(|other| other.entity() == self.entity()).chain([self]);
-        let mut series = BTreeSet::new();
-        for feature in views.flat_map(FeatureView::definitions) {
-            if let Source::Window { kind, aggregate, filter, .. } = feature.source
-                && let is_added =
-                    (filter.is_some() || kind.is_some_and(|it| it.builtin().is_none()))
-                && (is_added || !aggregate.part().is_original())
-            {
-                series.insert((kind, filter, aggregate.part()));
-                if is_added {
-                    series.extend([filter, None].map(|filter| (kind, filter, Part::Values)));
-                }
-            }
+        let names = self.selections().map(Selection::kind);
+        let new: BTreeSet<_> = names.filter(|it| kinds.find_readable(it).is_none()).collect();
+        if new.len() > kinds.room() {
+            return Err(ViewError::Selections { got: new.len(), room: kinds.room() });
         }
-        if series.len() > DECLARED_SERIES_MAX {
-            return Err(ViewError::Series { got: series.len(), max: DECLARED_SERIES_MAX });
-        }
-        Ok(())
+        let views: Vec<_> = earlier.chain([self]).flat_map(FeatureView::with_joined).collect();
+        let max = if kinds.has_old_limits { OLD_SERIES_MAX } else { SERIES_MAX };
+        let entities: BTreeSet<_> = self.with_joined().map(FeatureView::entity).collect();
+        entities.into_iter().try_for_each(|entity| check_series(&views, entity, max))
     }
+}
+
+fn check_series(views: &[&FeatureView], entity: EntityKind, max: usize) -> Result<(), ViewError> {
+    let (mut series, mut filters) = (BTreeSet::new(), BTreeSet::new());
+    for feature in views.iter().filter(|it| it.entity() == entity).flat_map(|it| it.definitions()) {
+        if let Source::Window { kind, aggregate, window, filter, .. } = feature.source
+            && let is_added = (filter.is_some() || kind.is_some_and(|it| it.builtin().is_none()))
+            && (is_added || !aggregate.part_in(window).is_original())
+        {
+            series.insert((kind, filter, aggregate.part_in(window)));
+            if is_added {
+                series.extend([filter, None].map(|filter| (kind, filter, Part::Values)));
+            }
+            filters.extend(filter.map(|filter| (kind, filter)));
+        }
+    }
+    if series.len() > max {
+        return Err(ViewError::Series { got: series.len(), max });
+    }
+    if filters.len() > FILTERS_MAX {
+        return Err(ViewError::Filters { got: filters.len(), max: FILTERS_MAX });
+    }
+    Ok(())
 }

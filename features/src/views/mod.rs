@@ -7,6 +7,7 @@ pub mod column;
 pub(crate) mod dependency;
 pub mod event_filter;
 pub(crate) mod event_kinds;
+pub mod join;
 pub mod model_score;
 pub(crate) mod plan;
 pub(crate) mod row_filter;

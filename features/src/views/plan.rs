@@ -72,8 +72,8 @@ pub(crate) struct SeriesPlan {
     /// The shortest first.
     pub(crate) windows: Vec<WindowPlan>,
     pub(crate) parts: Vec<PartPlan>,
-    /// The features over each device's newest reading.
-    pub(crate) devices: Vec<(usize, Aggregate, Option<Window>)>,
+    /// The features whose part is not tiered.
+    pub(crate) untiered: Vec<(usize, Aggregate, Option<Window>)>,
 }
 
 /// The cases that correct a feature's episodes.
@@ -137,9 +137,9 @@ impl Plan {
                         |each| (each.kind, each.filter) == (*kind, *filter),
                         || SeriesPlan { kind: *kind, filter: *filter, ..SeriesPlan::default() },
                     );
-                    let part = aggregate.part();
-                    if part == Part::Devices {
-                        series[of].devices.push((feature, *aggregate, *window));
+                    let part = aggregate.part_in(*window);
+                    if !part.is_tiered() {
+                        series[of].untiered.push((feature, *aggregate, *window));
                         continue;
                     }
                     if let Some(window) = window.filter(|_| part != Part::Values) {
@@ -156,8 +156,8 @@ impl Plan {
                     let at = place(windows, |each| each.0 == *window, || (*window, Vec::new()));
                     windows[at].1.push((feature, *aggregate));
                 }
-                // Looked for by who has them, not by a key.
-                Source::Rows { .. } => {}
+                // Rows are looked for by who has them, and another entity has a plan of its own.
+                Source::Rows { .. } | Source::Joined(_) => {}
                 Source::Score(score) => scores.push((
                     feature,
                     score.scored_kind(entity).unwrap_or(entity),
@@ -166,7 +166,7 @@ impl Plan {
                 Source::Column { path, transform } => {
                     draft.add(feature, path, transform);
                 }
-                Source::Sequence(sequence) => sequences.push((feature, *sequence)),
+                Source::Sequence(sequence) => sequences.push((feature, sequence.clone())),
                 Source::Expression(expression) => expressions.push(ExpressionPlan {
                     feature,
                     expression: expression.clone(),

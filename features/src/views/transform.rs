@@ -56,6 +56,8 @@ pub enum Transform {
     IsTrue,
     /// The text itself, as a payload. The number is its length in characters.
     Text,
+    /// The numbers of a declared column of this length, as a payload. The number is that length.
+    Vector(u16),
 }
 
 impl Transform {
@@ -70,6 +72,7 @@ impl Transform {
             Self::Equals(_) | Self::OneOf(_) | Self::Text => kind == Type::Text,
             Self::AnyOf(_) => matches!(kind, Type::Text | Type::Texts),
             Self::IsTrue => kind == Type::Bool,
+            Self::Vector(_) => kind == Type::Vector,
         }
     }
 
@@ -130,6 +133,7 @@ impl fmt::Display for Transform {
             Self::YearsSince => out.write_str("years_since"),
             Self::Text => out.write_str("text"),
             Self::IsTrue => out.write_str("is_true"),
+            Self::Vector(length) => write!(out, "vector:{length}"),
             Self::Equals(text) => write!(out, "equals:{text}"),
             Self::AnyOf(codes) => write!(out, "any_of:{}", codes.0.join("|")),
             Self::OneOf(words) => write!(out, "equals:{}", words.join("|")),
@@ -147,6 +151,9 @@ impl FromStr for Transform {
             "years_since" => Ok(Self::YearsSince),
             "text" => Ok(Self::Text),
             "is_true" => Ok(Self::IsTrue),
+            _ if let Some(Ok(length)) = text.strip_prefix("vector:").map(str::parse) => {
+                Ok(Self::Vector(length))
+            }
             _ => match text.strip_prefix("equals:") {
                 Some(want) if !want.is_empty() => Ok(Self::Equals(want.to_owned())),
                 _ => (text.strip_prefix("any_of:").and_then(Codes::parse).map(Self::AnyOf))

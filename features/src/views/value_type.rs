@@ -1,4 +1,4 @@
-//! Features that are texts or sequences: their type, and their form in a cell of a table.
+//! Features that are texts, sequences or vectors: their type, and their form in a cell of a table.
 
 use sha2::{Digest as _, Sha256};
 
@@ -15,6 +15,7 @@ pub enum ValueType {
     #[default]
     Number,
     Text,
+    /// A vector is a sequence of one channel.
     Sequence {
         steps: usize,
         channels: usize,
@@ -90,11 +91,31 @@ impl Payload {
 
 impl FeatureDef {
     pub fn value_type(&self) -> ValueType {
-        if matches!(self.source, Source::Column { transform: Transform::Text, .. }) {
-            return ValueType::Text;
+        match &self.source {
+            Source::Column { transform: Transform::Text, .. } => ValueType::Text,
+            Source::Column { transform: Transform::Vector(length), .. } => {
+                ValueType::Sequence { steps: usize::from(*length), channels: 1 }
+            }
+            Source::Sequence(it) => {
+                ValueType::Sequence { steps: it.steps, channels: it.channels() }
+            }
+            _ => ValueType::Number,
         }
-        let shape = self.sequence_shape();
-        shape.map_or(ValueType::Number, |(steps, channels)| ValueType::Sequence { steps, channels })
+    }
+
+    /// The steps and channels of a sequence, or the length of a vector; empty for a number or a text.
+    pub fn shape(&self) -> Vec<usize> {
+        match (self.value_type(), &self.source) {
+            (ValueType::Sequence { steps, channels }, Source::Sequence(_)) => vec![steps, channels],
+            (ValueType::Sequence { steps, .. }, _) => vec![steps],
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether it is a vector or has stacked channels, which version 1.1 cannot read.
+    pub fn has_new_shape(&self) -> bool {
+        matches!(self.source, Source::Column { transform: Transform::Vector(_), .. })
+            || self.source.kinds().len() > 1
     }
 }
 

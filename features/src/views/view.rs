@@ -16,8 +16,8 @@ use crate::views::plan::Plan;
 pub use crate::views::view_error::{FeatureError, ViewError};
 use crate::views::view_text::{FeatureText, ViewText};
 use crate::windows::window::Window;
-use crate::{EventFilter, ModelScore};
-use schema::{EntityKind, KindName};
+use crate::{EventFilter, Join, Joined, ModelScore};
+use schema::{EntityKind, KindName, Selection};
 
 /// How many features a view may have.
 pub const FEATURES_MAX: usize = 512;
@@ -45,6 +45,7 @@ pub struct FeatureView {
     names: Arc<[String]>,
     fingerprint: Arc<str>,
     plan: Plan,
+    joins: Vec<Join>,
 }
 
 /// A number that whoever asks for a vector may send along.
@@ -84,6 +85,8 @@ pub struct FeatureDef {
     pub default: f64,
     /// A value older than this is marked stale.
     pub ttl_us: Option<i64>,
+    /// The records that the readings of its window come from.
+    pub selection: Option<Selection>,
 }
 
 /// Where the value of a feature comes from.
@@ -112,9 +115,11 @@ pub enum Source {
     },
     /// Arithmetic over features that stand before it, and over values of the request.
     Expression(Expression),
-    /// The last seconds of one kind, resampled.
+    /// The last seconds of one or more kinds, resampled.
     Sequence(Sequence),
     Score(ModelScore),
+    /// A feature of another entity.
+    Joined(Box<Joined>),
 }
 
 impl FeatureView {
@@ -172,9 +177,9 @@ impl FeatureView {
             seen.insert(feature.name.as_str());
         }
         let names = features[..width].iter().map(|feature| feature.name.clone()).collect();
-        let fingerprint = fingerprint(entity_name, utc_offset_h, &request, &features, width).into();
-        let plan = Plan::of((entity, utc_offset_h), &features, width, &request);
-        Ok(Self {
+        Self {
+            fingerprint: fingerprint(entity_name, utc_offset_h, &request, &features, width).into(),
+            plan: Plan::of((entity, utc_offset_h), &features, width, &request),
             name: name.into(),
             entity,
             entity_name: entity_name.into(),
@@ -185,9 +190,24 @@ impl FeatureView {
             request,
             features,
             names,
-            fingerprint,
-            plan,
-        })
+            joins: Vec::new(),
+        }
+        .joining()
+    }
+
+    /// Adds the joins, and what they compute to the fingerprint.
+    fn joining(mut self) -> Result<Self, ViewError> {
+        self.joins = Join::all_of(&self)?;
+        for Join { key, view, positions } in &self.joins {
+            let parts = format!("{} {key} {} {positions:?}", self.fingerprint, view.fingerprint);
+            self.fingerprint = hex(&Sha256::digest(parts)).into();
+        }
+        Ok(self)
+    }
+
+    /// The other entities that it reads.
+    pub fn joins(&self) -> &[Join] {
+        &self.joins
     }
 
     /// Reads a view from its TOML text.
@@ -316,7 +336,7 @@ impl FeatureDef {
                 is_bounded.then_some(()).ok_or(FeatureError::NoWindow(*aggregate))
             }
             Source::Column { path, transform } => Ok(path.check(entity, transform)?),
-            Source::Expression(_) => Ok(()),
+            Source::Expression(_) | Source::Joined(_) => Ok(()),
             Source::Sequence(sequence) => sequence.check(entity),
         }
     }
@@ -359,7 +379,7 @@ fn check_window(
         return Err(FeatureError::Hour);
     }
     match window {
-        None if aggregate.is_lifelong() => Ok(()),
+        None if aggregate.may_omit_window() => Ok(()),
         None => Err(FeatureError::NoWindow(aggregate)),
         Some(window) if aggregate.fits(window) => Ok(()),
         Some(window) => Err(FeatureError::WindowOf(aggregate, window)),
@@ -423,9 +443,16 @@ fn fingerprint(
                 let parts = ["rows", of.table().name, &of.to_string()];
                 parts.into_iter().chain(of.is_exact.then_some("exact")).for_each(&mut part);
             }
+            Source::Joined(joined) => {
+                let own = std::slice::from_ref(&joined.feature);
+                let entity = joined.entity.as_deref().unwrap_or_default();
+                part(&fingerprint(entity, utc_offset_h, &[], own, 1));
+                part(&joined.key.to_string());
+            }
             Source::Sequence(sequence) => part(&sequence.to_string()),
             Source::Score(score) => part(&score.to_string()),
             Source::Window { filter: Some(filter), .. } => part(&filter.to_string()),
+            _ if let Some(selection) = &feature.selection => part(selection.kind()),
             _ => {}
         }
         if let Source::Window { aggregate: Aggregate::Quantile(_), .. } = feature.source {
@@ -447,7 +474,11 @@ fn fingerprint(
         part(&value.name);
         part(&value.default.map_or_default(|default| default.to_bits().to_string()));
     }
-    hash.finalize().iter().fold(String::with_capacity(64), |mut hex, byte| {
+    hex(&hash.finalize())
+}
+
+fn hex(digest: &[u8]) -> String {
+    digest.iter().fold(String::with_capacity(64), |mut hex, byte| {
         let _ = write!(hex, "{byte:02x}");
         hex
     })

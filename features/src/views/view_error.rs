@@ -36,6 +36,13 @@ pub enum ViewError {
         "the views of this entity would keep {got} series of declared kinds, devices, episodes, percentiles and filters: at most {max}"
     )]
     Series { got: usize, max: usize },
+    #[error("the views of this entity would have {got} different filters by value: at most {max}")]
+    Filters { got: usize, max: usize },
+    #[error(
+        "the view has {got} new combinations of record, key, field and filter, and the cluster has room for {room} more of its {}: use fewer, or retire a view",
+        schema::Kind::SELECTIONS_MAX
+    )]
+    Selections { got: usize, room: usize },
     #[error(transparent)]
     Entity(#[from] UnknownEntity),
     #[error("feature {feature}: {why}")]
@@ -48,13 +55,13 @@ pub enum FeatureError {
     #[error("the name is taken by an earlier feature of the view: choose another")]
     Twice,
     #[error(
-        "it needs either kind and aggregate, or rows, of and aggregate, or column and transform, or score, or expression"
+        "it needs either kind and aggregate, or record, key and aggregate, or rows, of and aggregate, or column and transform, or score, or expression"
     )]
     Source,
     #[error("aggregate {0} needs a window, such as 10m, 24h or 30d")]
     NoWindow(Aggregate),
     #[error(
-        "aggregate {0} is not for a window of {1}: hour_share takes 1d or more, hour_mean and hour_z take 7d to 90d, and those of a rhythm take 28d"
+        "aggregate {0} is not for a window of {1}: hour_share takes 1d or more, hour_mean and hour_z take 7d to 90d, those of a rhythm take 28d, and decayed ones take none; seconds and today are for count, sum, mean, min, max, rate_per_h, time_since_s, last, last_max and last_min"
     )]
     WindowOf(Aggregate, Window),
     #[error("hour_share needs hour = 0 to 23, in the view's time; no other aggregate has an hour")]
@@ -79,6 +86,10 @@ pub enum FeatureError {
     Ttl(i64),
     #[error("{0}")]
     Sequence(String),
+    #[error("{0}")]
+    Record(String),
+    #[error("{0}")]
+    Join(String),
     #[error(transparent)]
     Kind(#[from] UnknownKind),
     #[error(transparent)]

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::ModelScore;
 use crate::expressions::Expression;
 use crate::sequences::Sequence;
 use crate::views::chronicle::{RowsColumn, RowsError};
@@ -10,6 +9,8 @@ use crate::views::column::Transform;
 use crate::views::view::{
     FeatureDef, FeatureError, FeatureView, Head, RequestValue, Source, ViewError,
 };
+use crate::{Joined, ModelScore};
+use schema::Selection;
 
 /// What a feature's `kind` says when it means every kind.
 const ANY_KIND: &str = "any";
@@ -79,6 +80,14 @@ pub(crate) struct FeatureText {
     pub(crate) stride_s: Option<f64>,
     #[serde(default)]
     pub(crate) max_gap_s: Option<f64>,
+    #[serde(default)]
+    pub(crate) channels: Option<Vec<String>>,
+    #[serde(default)]
+    pub(crate) record: Option<String>,
+    #[serde(default)]
+    pub(crate) key: Option<String>,
+    #[serde(default)]
+    pub(crate) entity: Option<String>,
 }
 
 impl TryFrom<ViewText> for FeatureView {
@@ -122,14 +131,55 @@ impl TryFrom<FeatureText> for FeatureDef {
     type Error = ViewError;
 
     fn try_from(text: FeatureText) -> Result<Self, ViewError> {
-        let source =
-            text.source().map_err(|why| ViewError::Feature { feature: text.name.clone(), why })?;
-        let default = if text.default.is_nan() { f64::NAN } else { text.default };
-        Ok(Self { name: text.name, source, default, ttl_us: text.ttl_us })
+        text.definition().map_err(|why| ViewError::Feature { feature: text.name, why })
     }
 }
 
+/// Whether a view reads records or other entities, or names a category. Version 1.1 cannot read such a text.
+pub fn has_record_terms(text: &str) -> bool {
+    let Ok(view) = toml::from_str::<ViewText>(text) else { return false };
+    view.feature.iter().chain(&view.helper).any(|it| {
+        let formulas = [it.filter.as_ref().and_then(toml::Value::as_str), it.expression.as_deref()];
+        let has_literal = formulas.into_iter().flatten().any(|formula| formula.contains('\''));
+        has_literal || it.record.is_some() || it.entity.is_some()
+    })
+}
+
 impl FeatureText {
+    fn definition(&self) -> Result<FeatureDef, FeatureError> {
+        let is_composite = self.key.as_deref().is_some_and(|it| it.contains(','));
+        if self.entity.is_none() && !is_composite {
+            return self.own_definition();
+        }
+        let own = Self { entity: None, via: None, default: 0.0, ttl_us: None, ..self.clone() };
+        let joined =
+            Joined::parse(self.entity.as_deref(), self.via.as_deref(), own.own_definition()?)?;
+        Ok(self.with_source(Source::Joined(Box::new(joined)), None))
+    }
+
+    fn own_definition(&self) -> Result<FeatureDef, FeatureError> {
+        let (source, selection) = match (&self.record, &self.key) {
+            (Some(record), Some(key)) if self.kind.is_none() => {
+                let filter = self.filter.as_ref().map(|it| it.as_str().unwrap_or_default());
+                let selection = Selection::parse(record, key, self.of.as_deref(), filter)
+                    .map_err(FeatureError::Record)?;
+                let kind = Some(selection.kind().to_owned());
+                match (Self { kind, of: None, filter: None, ..self.clone() }).source()? {
+                    source @ Source::Window { .. } => (source, Some(selection)),
+                    _ => return Err(FeatureError::Source),
+                }
+            }
+            (None, None) => (self.source()?, None),
+            _ => return Err(FeatureError::Source),
+        };
+        Ok(self.with_source(source, selection))
+    }
+
+    fn with_source(&self, source: Source, selection: Option<Selection>) -> FeatureDef {
+        let default = if self.default.is_nan() { f64::NAN } else { self.default };
+        FeatureDef { name: self.name.clone(), source, default, ttl_us: self.ttl_us, selection }
+    }
+
     fn source(&self) -> Result<Source, FeatureError> {
         if let Some(model) = &self.score {
             let rest = Self {
@@ -213,7 +263,7 @@ impl FeatureText {
 
 impl From<FeatureDef> for FeatureText {
     fn from(def: FeatureDef) -> Self {
-        let FeatureDef { name, source, default, ttl_us } = def;
+        let FeatureDef { name, source, default, ttl_us, selection } = def;
         let mut text = Self { name, default, ttl_us, ..Self::default() };
         match source {
             Source::Score(ModelScore { model, via }) => {
@@ -239,10 +289,20 @@ impl From<FeatureDef> for FeatureText {
                 text.column = Some(path.as_str().to_owned());
                 text.transform = Some(transform.to_string());
             }
+            Source::Joined(joined) => {
+                let Joined { entity, key, feature } = *joined;
+                let via = Some(key.to_string());
+                text = Self { via, default, ttl_us, entity, ..feature.into() };
+            }
             Source::Sequence(sequence) => sequence.write(&mut text),
             Source::Expression(expression) => {
                 text.expression = Some(expression.as_str().to_owned());
             }
+        }
+        if let Some(selection) = selection {
+            (text.kind, text.filter) = (None, selection.filter().map(Into::into));
+            (text.record, text.key, text.of) =
+                (Some(selection.record), Some(selection.key), selection.of);
         }
         text
     }

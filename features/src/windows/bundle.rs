@@ -2,7 +2,7 @@
 //! millions of small pieces would take as much again as what is in them.
 //!
 //! ```text
-//! how many u8 | a head each, in the order of their places | the tiles of each | room to grow
+//! how many u16 | a head each, in the order of their places | the tiles of each | room to grow
 //! ```
 //! The form is of this process only: what is stored is written by [`crate::store::codec`].
 
@@ -17,7 +17,6 @@ use crate::windows::series;
 use crate::windows::series::{Head, Landing, Series};
 use crate::windows::topic::Topic;
 use crate::windows::zones::{Reach, Zones};
-use schema::calendar::MINUTE_US;
 use schema::prefetch;
 use schema::prefetch::LINE_BYTES;
 
@@ -27,20 +26,45 @@ use schema::prefetch::LINE_BYTES;
 const FRESH_TILES: u8 = 8;
 const FRESH_TILES_MAX: u8 = 48;
 
-/// Topic, part, generation and fresh tiles, a byte each; then the lifetime in four, the length of the tiles
+const COUNT_BYTES: usize = 2;
+/// Topic, part, fresh tiles and generation in four bytes; then the lifetime in four, the length of the tiles
 /// in three, the time of the newest reading in eight and its value in seven, all low byte first.
 const HEAD_BYTES: usize = 26;
+const PART_BITS: u32 = 5;
+const FRESH_BITS: u32 = 6;
+/// Where topic and part begin in the first four bytes.
+const PLACE_SHIFT: u32 = FRESH_BITS + u8::BITS;
+const _: () = assert!(
+    Topic::BITS + PART_BITS + PLACE_SHIFT == u32::BITS
+        && Part::ALL.len() <= 1 << PART_BITS
+        && FRESH_TILES_MAX < 1 << FRESH_BITS
+);
 /// The tiles of a series take less.
 pub(crate) const TILE_BYTES_MAX: usize = (1 << 24) - 1;
 /// Values are at most [`schema::event::VALUE_MAX`], which is less.
 pub(crate) const VALUE_MAX_MICROS: i64 = (1 << 55) - 1;
+
+/// Which topics an entity may have. Codes share their entries, so only a no is certain.
+pub(crate) struct TopicFilter([bool; 256]);
+
+impl TopicFilter {
+    pub(crate) const ALL: Self = Self([true; 256]);
+
+    pub(crate) fn may_have(&self, topic: Topic) -> bool {
+        self.0[usize::from(topic.code() as u8)]
+    }
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bundle(Box<[u8]>);
 
 impl Bundle {
     pub(crate) fn len(&self) -> usize {
-        self.0.first().copied().map_or(0, usize::from)
+        self.0.first_chunk().map_or(0, |count| u16::from_le_bytes(*count).into())
+    }
+
+    fn set_len(&mut self, count: u16) {
+        self.0[..COUNT_BYTES].copy_from_slice(&count.to_le_bytes());
     }
 
     pub(crate) fn heap_bytes(&self) -> usize {
@@ -48,7 +72,7 @@ impl Bundle {
     }
 
     fn heads(&self) -> &[[u8; HEAD_BYTES]] {
-        let behind = self.0.get(1..).unwrap_or_default();
+        let behind = self.0.get(COUNT_BYTES..).unwrap_or_default();
         behind.as_chunks().0.get(..self.len()).unwrap_or_default()
     }
 
@@ -60,7 +84,7 @@ impl Bundle {
     /// Where the tiles of a series begin; behind all where there is none.
     fn tiles_from(&self, at: usize) -> usize {
         let before: usize = self.heads().iter().take(at).map(tile_bytes).sum();
-        1 + self.len() * HEAD_BYTES + before
+        COUNT_BYTES + self.len() * HEAD_BYTES + before
     }
 
     fn tiles_of(&self, at: usize) -> Range<usize> {
@@ -78,27 +102,23 @@ impl Bundle {
 
     /// Writes all of a head but the length of the tiles.
     fn set_head(&mut self, at: usize, head: &Head) {
-        let Some(bytes) = self.0.get_mut(1 + at * HEAD_BYTES..1 + (at + 1) * HEAD_BYTES) else {
-            return;
-        };
-        bytes[..4].copy_from_slice(&[
-            head.topic.code(),
-            head.part as u8,
-            head.generation,
-            head.fresh,
-        ]);
+        let from = COUNT_BYTES + at * HEAD_BYTES;
+        let Some(bytes) = self.0.get_mut(from..from + HEAD_BYTES) else { return };
+        let first = (place_code((head.topic, head.part)) << PLACE_SHIFT)
+            | (u32::from(head.fresh) << u8::BITS)
+            | u32::from(head.generation);
+        bytes[..4].copy_from_slice(&first.to_le_bytes());
         bytes[4..8].copy_from_slice(&head.lifetime.to_le_bytes());
         bytes[11..19].copy_from_slice(&head.last.at_us.to_le_bytes());
         bytes[19..].copy_from_slice(&head.last.value.to_le_bytes()[..7]);
     }
 
     pub(crate) fn place(&self, at: usize) -> Option<(Topic, Part)> {
-        let head = self.heads().get(at)?;
-        Some((Topic::from_code(head[0])?, Part::from_code(head[1])?))
+        place_of(self.heads().get(at)?)
     }
 
     pub(crate) fn generation(&self, at: usize) -> Option<u8> {
-        self.heads().get(at).map(|head| head[2])
+        self.heads().get(at).map(|head| head[0])
     }
 
     pub(crate) fn get(&self, at: usize) -> Option<Series<'_>> {
@@ -106,25 +126,34 @@ impl Bundle {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = Series<'_>> {
-        (0..self.len()).filter_map(|at| self.get(at))
+        let mut to = self.tiles_from(0);
+        self.heads().iter().filter_map(move |head| {
+            let from = to;
+            to += tile_bytes(head);
+            Some(Series { head: head_of(head)?, tiles: Cow::Borrowed(self.0.get(from..to)?) })
+        })
     }
 
-    /// By the code of a topic: whether it has a series.
-    pub(crate) fn topics(&self) -> [bool; 256] {
+    pub(crate) fn topics(&self) -> TopicFilter {
         let mut topics = [false; 256];
         for head in self.heads() {
-            topics[usize::from(head[0])] = true;
+            topics[usize::from(topic_of(head).code() as u8)] = true;
         }
-        topics
+        TopicFilter(topics)
+    }
+
+    pub(crate) fn has(&self, topic: Topic) -> bool {
+        self.heads().iter().any(|head| topic_of(head) == topic)
     }
 
     /// The series of a place.
-    pub(crate) fn find(&self, (topic, part): (Topic, Part)) -> Option<Series<'_>> {
-        let mut from = 1 + self.len() * HEAD_BYTES;
-        // A handful at most: a walk beats a search.
+    pub(crate) fn find(&self, place: (Topic, Part)) -> Option<Series<'_>> {
+        let wanted = place_code(place);
+        let mut from = COUNT_BYTES + self.len() * HEAD_BYTES;
+        // Usually a handful: a walk beats a search.
         for head in self.heads() {
             let to = from + tile_bytes(head);
-            if head[0] == topic.code() && head[1] == part as u8 {
+            if place_code_of(head) == wanted {
                 let tiles = Cow::Borrowed(self.0.get(from..to)?);
                 return Some(Series { head: head_of(head)?, tiles });
             }
@@ -134,10 +163,10 @@ impl Bundle {
     }
 
     /// Where the series of a place is, or belongs: behind those in front of it, of which so many are known.
-    pub(crate) fn seek(&self, known: usize, (topic, part): (Topic, Part)) -> usize {
-        let wanted = (topic.code(), part as u8);
+    pub(crate) fn seek(&self, known: usize, place: (Topic, Part)) -> usize {
+        let wanted = place_code(place);
         let rest = self.heads().iter().skip(known);
-        known + rest.take_while(|head| (head[0], head[1]) < wanted).count()
+        known + rest.take_while(|head| place_code_of(head) < wanted).count()
     }
 
     pub(crate) fn prefetch(&self) {
@@ -160,13 +189,13 @@ impl Bundle {
 
     /// Puts a series without tiles in front of the one that is there.
     pub(crate) fn insert(&mut self, at: usize, head: &Head) {
-        let Ok(more) = u8::try_from(self.len() + 1) else { return };
+        let Ok(more) = u16::try_from(self.len() + 1) else { return };
         if self.0.is_empty() {
-            self.resize(1 + HEAD_BYTES);
+            self.resize(COUNT_BYTES + HEAD_BYTES);
         }
-        let from = 1 + at * HEAD_BYTES;
+        let from = COUNT_BYTES + at * HEAD_BYTES;
         self.splice(from..from, &[0; HEAD_BYTES]);
-        self.0[0] = more;
+        self.set_len(more);
         self.set_head(at, head);
     }
 
@@ -214,9 +243,9 @@ impl Bundle {
 
     pub(crate) fn remove(&mut self, at: usize) {
         self.replace(at, 0..self.tile_bytes(at), &[]);
-        let from = 1 + at * HEAD_BYTES;
+        let from = COUNT_BYTES + at * HEAD_BYTES;
         self.splice(from..from + HEAD_BYTES, &[]);
-        self.0[0] -= 1;
+        self.set_len(self.len() as u16 - 1);
         self.fit();
     }
 
@@ -232,8 +261,8 @@ impl Bundle {
         let is_late = head.lifetime > 0 && reading.at_us < head.last.at_us;
         head.lifetime = head.lifetime.saturating_add(1);
         head.last = head.last.max(reading);
-        let minute = reading.at_us.div_euclid(MINUTE_US);
-        let Some(place) = series::place(head.part, (zones, reach), minute) else {
+        let tick = head.part.tick(reading.at_us);
+        let Some(place) = series::place(head.part, (zones, reach), tick) else {
             self.set_head(at, &head);
             return Landing::Past;
         };
@@ -272,7 +301,7 @@ impl Bundle {
         let length = self.tile_bytes(at) - range.len() + bytes.len();
         debug_assert!(length <= TILE_BYTES_MAX);
         self.splice(from + range.start..from + range.end, bytes);
-        let place = 1 + at * HEAD_BYTES;
+        let place = COUNT_BYTES + at * HEAD_BYTES;
         self.0[place + 8..place + 11].copy_from_slice(&(length as u32).to_le_bytes()[..3]);
     }
 
@@ -305,15 +334,34 @@ impl Bundle {
     }
 }
 
+/// A number in the order of the places.
+fn place_code((topic, part): (Topic, Part)) -> u32 {
+    (u32::from(topic.code()) << PART_BITS) | part as u32
+}
+
+fn place_code_of(head: &[u8; HEAD_BYTES]) -> u32 {
+    u32::from_le_bytes([head[0], head[1], head[2], head[3]]) >> PLACE_SHIFT
+}
+
+fn topic_of(head: &[u8; HEAD_BYTES]) -> Topic {
+    Topic::from_known_code((place_code_of(head) >> PART_BITS) as u16)
+}
+
+fn place_of(head: &[u8; HEAD_BYTES]) -> Option<(Topic, Part)> {
+    let part = place_code_of(head) % (1 << PART_BITS);
+    Some((topic_of(head), Part::from_code(part as u8)?))
+}
+
 fn head_of(bytes: &[u8; HEAD_BYTES]) -> Option<Head> {
-    let [topic, part, generation, fresh, a, b, c, d, _, _, _, last @ ..] = *bytes;
+    let [generation, fresh, _, _, a, b, c, d, _, _, _, last @ ..] = *bytes;
     let [t0, t1, t2, t3, t4, t5, t6, t7, v0, v1, v2, v3, v4, v5, v6] = last;
     let lifetime = u32::from_le_bytes([a, b, c, d]);
     let at_us = i64::from_le_bytes([t0, t1, t2, t3, t4, t5, t6, t7]);
     // One byte in front of it is read with it and shifted out; the sign comes along.
     let value = i64::from_le_bytes([t7, v0, v1, v2, v3, v4, v5, v6]) >> 8;
     let last = if lifetime > 0 { Reading { at_us, value } } else { Head::NO_READING };
-    let (topic, part) = (Topic::from_code(topic)?, Part::from_code(part)?);
+    let (topic, part) = place_of(bytes)?;
+    let fresh = fresh % (1 << FRESH_BITS);
     Some(Head { last, lifetime, topic, part, fresh, generation })
 }
 

@@ -10,8 +10,8 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use crate::aggregates::part::{
-    DeviceReading, Devices, Distinct, Episodes, First, Gaps, Histogram, Hours, Newest, Part,
-    Sample, Squares, TilePart, Trend,
+    Decayed, DeviceReading, Devices, Distinct, Episodes, First, Gaps, HalfLife, Histogram, Hours,
+    Newest, Part, Sample, Squares, TilePart, Total, Trend,
 };
 use crate::aggregates::summary::{Reading, Summary, Tile};
 use crate::store::demands::{Demand, Heritage};
@@ -27,7 +27,7 @@ use schema::calendar::MINUTE_US;
 macro_rules! by_part {
     ($part:expr, $tile:ident => $does:expr) => {
         match $part {
-            Part::Values => {
+            Part::Values | Part::Seconds | Part::Quarters => {
                 type $tile = Tile;
                 $does
             }
@@ -73,6 +73,23 @@ macro_rules! by_part {
             }
             Part::Trend => {
                 type $tile = Trend;
+                $does
+            }
+            Part::Total => {
+                type $tile = Total;
+                $does
+            }
+            Part::Decayed1m
+            | Part::Decayed10m
+            | Part::Decayed1h
+            | Part::Decayed6h
+            | Part::Decayed1d
+            | Part::Decayed3d
+            | Part::Decayed7d
+            | Part::Decayed30d
+            | Part::Decayed90d
+            | Part::Decayed365d => {
+                type $tile = Decayed;
                 $does
             }
         }
@@ -208,7 +225,9 @@ impl Series<'_> {
     fn has_places<T: TilePart>(&self, zones: &Zones, reach: &Reach) -> bool {
         // Starts fall strictly, so tiles that stand where they belong share no place.
         let mut starts = Tiles::<T>::of(&self.tiles).map(|tile| tile.start_min());
-        starts.all(|start| reach.place(zones, start).is_some_and(|(place, _)| place == start))
+        starts.all(|start| {
+            place(self.head.part, (zones, reach), start).is_some_and(|it| it.0 == start)
+        })
     }
 
     /// The tiles from that minute on, the newest first.
@@ -250,10 +269,15 @@ impl Series<'_> {
     pub(crate) fn until(&self, until_us: i64) -> Series<'static> {
         let (mut head, mut tiles) = (self.head, Vec::new());
         head.last.at_us = head.last.at_us.min(until_us);
-        // The one tile of this part would keep each device's later readings out.
-        if head.part != Part::Devices {
-            let until_min = until_us.div_euclid(MINUTE_US);
-            by_part!(head.part, T => packed::keep_until::<T>(&self.tiles, until_min, &mut tiles));
+        let part = head.part;
+        match part {
+            // The one tile of this part would keep each device's later readings out.
+            Part::Devices => {}
+            // Like the lifetime count, it cannot tell the later readings from the others.
+            Part::Total => tiles.extend_from_slice(&self.tiles),
+            _ => {
+                by_part!(part, T => packed::keep_until::<T>(&self.tiles, part.tick(until_us), &mut tiles));
+            }
         }
         Series { head, tiles: Cow::Owned(tiles) }
     }
@@ -267,14 +291,27 @@ impl Series<'_> {
     }
 }
 
-/// [`Reach::place`] for a part.
+/// [`Reach::place`] for a part, of a time in the unit of [`Part::tick`].
 #[inline]
 pub(crate) fn place(
     part: Part,
     (zones, reach): (&Zones, &Reach),
-    minute: i64,
+    tick: i64,
 ) -> Option<(i64, Window)> {
-    if part == Part::Devices { Some(Devices::PLACE) } else { reach.place(zones, minute) }
+    if let Some(half_life) = HalfLife::of_part(part) {
+        let at_us = tick.saturating_mul(MINUTE_US);
+        return (at_us >= half_life.start_us(zones.minute_us()))
+            .then(|| (part.tick(half_life.floor_us(at_us)), half_life.length()));
+    }
+    match part {
+        Part::Devices | Part::Total => Some(Devices::PLACE),
+        Part::Seconds => {
+            (tick >= part.tick(zones.start_us(Window::M5))).then_some((tick, Window::M5))
+        }
+        Part::Quarters => (tick >= zones.start_min(Window::TODAY))
+            .then(|| (tick - tick.rem_euclid(Window::TODAY.hop_us() / MINUTE_US), Window::TODAY)),
+        _ => reach.place(zones, tick),
+    }
 }
 
 /// Puts a reading into a tile: which of the bytes those in `scratch` replace.
@@ -291,6 +328,7 @@ pub(crate) fn add(
 /// What a series keeps of its tiles when its demand has changed.
 pub(crate) fn inherit(part: Part, bytes: &[u8], heritage: Heritage, out: &mut Vec<u8>) {
     let Heritage { from_min, is_unseen, .. } = heritage;
+    let from_min = if part.is_tiered() { from_min } else { i64::MIN };
     by_part!(part, T => packed::inherit::<T>(bytes, from_min, is_unseen, out));
 }
 
@@ -313,6 +351,9 @@ pub(crate) fn rearrange_newest(
     (zones, reach): (&Zones, &Reach),
     scratch: &mut Vec<u8>,
 ) -> Option<Range<usize>> {
+    if !part.is_tiered() {
+        return None;
+    }
     // Tiles of both hops end here.
     let from_min = zones.start_min(Window::M5) - NEWEST_MIN;
     let from_min = (from_min - from_min.rem_euclid(HOP_MIN)).max(zones.start_min(Window::H1));

@@ -4,18 +4,31 @@
 //! `[floor_hop(t - W), t]`, both ends included. The head is exact: a reading at t counts, one after
 //! t does not. The tail moves in hops: it reaches back W and at most one hop more. So a window
 //! shrinks as time passes without an event, and a late reading is counted where it belongs.
+//! `today` is the exception: it begins at midnight in the cluster's zone.
 
 use std::fmt;
 use std::str::FromStr;
 
+use schema::Zone;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 
-/// How far back a feature looks: whole minutes, up to 365 days.
+pub(crate) const SECOND_US: i64 = 1_000_000;
+
+/// How far back a feature looks: seconds up to five minutes, whole minutes up to 365 days, or to midnight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Window {
-    minutes: u32,
+    seconds: u32,
     /// The position of [`Self::tier`] in [`Self::ALL`].
     tier: u8,
+    tail: Tail,
+}
+
+/// How the start of a window moves. In this order no window is larger than its tier.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Tail {
+    Midnight,
+    Second,
+    Hop,
 }
 
 /// Length, hop and slot in seconds of each tier. Each hop and each slot divides the next.
@@ -31,7 +44,7 @@ const TIERS: [(i64, i64, i64); 9] = [
     (365 * DAY_US, 7 * DAY_US, 7_200),
 ];
 const UNITS: [(char, i64); 5] =
-    [('d', DAY_US), ('h', HOUR_US), ('m', MINUTE_US), ('w', 7 * DAY_US), ('s', 1_000_000)];
+    [('d', DAY_US), ('h', HOUR_US), ('m', MINUTE_US), ('w', 7 * DAY_US), ('s', SECOND_US)];
 
 impl Window {
     pub const M5: Self = Self::of_tier(0);
@@ -43,6 +56,8 @@ impl Window {
     pub const D28: Self = Self::of_tier(6);
     pub const D90: Self = Self::of_tier(7);
     pub const D365: Self = Self::of_tier(8);
+    /// It is as long as the longest local day.
+    pub const TODAY: Self = Self { tail: Tail::Midnight, ..Self::of_length(26 * HOUR_US) };
     /// The tiers in which readings are kept, the shortest first; each holds those before it.
     pub const ALL: [Self; 9] = [
         Self::M5,
@@ -57,7 +72,27 @@ impl Window {
     ];
 
     const fn of_tier(tier: u8) -> Self {
-        Self { minutes: (TIERS[tier as usize].0 / MINUTE_US) as u32, tier }
+        Self::of_length(TIERS[tier as usize].0)
+    }
+
+    /// The length is whole seconds, and that of the longest tier at most.
+    pub(crate) const fn of_length(length_us: i64) -> Self {
+        let mut tier = 0;
+        while TIERS[tier].0 < length_us {
+            tier += 1;
+        }
+        let tail = if length_us % MINUTE_US == 0 { Tail::Hop } else { Tail::Second };
+        Self { seconds: (length_us / SECOND_US) as u32, tier: tier as u8, tail }
+    }
+
+    /// Whether its start moves by its tier's hop. Among those, a longer window never begins later.
+    pub const fn has_hop_of_tier(self) -> bool {
+        matches!(self.tail, Tail::Hop)
+    }
+
+    /// Whether its length is no whole minute, so that its start moves by the second.
+    pub const fn is_of_seconds(self) -> bool {
+        matches!(self.tail, Tail::Second)
     }
 
     /// The shortest of [`Self::ALL`] that holds it, and whose hop and slot it has.
@@ -72,12 +107,17 @@ impl Window {
     }
 
     pub const fn length_us(self) -> i64 {
-        self.minutes as i64 * MINUTE_US
+        self.seconds as i64 * SECOND_US
     }
 
     /// The step in which the tail moves. Days begin at midnight UTC.
     pub const fn hop_us(self) -> i64 {
-        TIERS[self.index()].1
+        match self.tail {
+            // Every time zone in use is whole quarter hours from UTC.
+            Tail::Midnight => 15 * MINUTE_US,
+            Tail::Second => SECOND_US,
+            Tail::Hop => TIERS[self.index()].1,
+        }
     }
 
     /// How finely the gaps between readings are told, in seconds. It divides the hop.
@@ -85,15 +125,29 @@ impl Window {
         TIERS[self.index()].2
     }
 
-    /// The first moment of the window read at `as_of_us`: the edge rule's `floor_hop(t - W)`.
+    /// The first moment of the window read at `as_of_us`: the edge rule's `floor_hop(t - W)`. For `today` it is
+    /// only the earliest possible start, which [`Self::start_in`] makes exact.
     pub const fn start_us(self, as_of_us: i64) -> i64 {
         let exact = as_of_us.saturating_sub(self.length_us());
         exact.saturating_sub(exact.rem_euclid(self.hop_us()))
+    }
+
+    /// The first moment of the window in the cluster's zone.
+    pub fn start_in(self, zone: &Zone, as_of_us: i64) -> i64 {
+        let earliest_us = self.start_us(as_of_us);
+        if self != Self::TODAY {
+            return earliest_us;
+        }
+        let midnight_us = zone.day_start_us(zone.day(as_of_us));
+        midnight_us.saturating_sub(midnight_us.rem_euclid(self.hop_us())).max(earliest_us)
     }
 }
 
 impl fmt::Display for Window {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self == Self::TODAY {
+            return out.write_str("today");
+        }
         let fitting = UNITS.iter().find(|(_, unit_us)| self.length_us() % unit_us == 0);
         let (unit, unit_us) = fitting.ok_or(fmt::Error)?;
         write!(out, "{}{unit}", self.length_us() / unit_us)
@@ -102,7 +156,9 @@ impl fmt::Display for Window {
 
 /// Text that names no window.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("window {0:?} is unknown: write whole minutes up to 365d, such as 10m, 24h, 30d or 2w")]
+#[error(
+    "window {0:?} is unknown: write whole minutes up to 365d, such as 10m, 24h, 30d or 2w, seconds up to 300s, or today"
+)]
 pub struct UnknownWindow(pub String);
 
 impl FromStr for Window {
@@ -111,10 +167,10 @@ impl FromStr for Window {
     fn from_str(text: &str) -> Result<Self, UnknownWindow> {
         let found = UNITS.iter().find_map(|(unit, unit_us)| {
             let length_us = text.strip_suffix(*unit)?.parse::<i64>().ok()?.checked_mul(*unit_us)?;
-            let tier = TIERS.iter().position(|tier| (1..=tier.0).contains(&length_us))? as u8;
-            (length_us % MINUTE_US == 0)
-                .then_some(Self { minutes: (length_us / MINUTE_US) as u32, tier })
+            let longest = if length_us % MINUTE_US == 0 { Self::D365 } else { Self::M5 };
+            (1..=longest.length_us()).contains(&length_us).then(|| Self::of_length(length_us))
         });
+        let found = found.or((text == "today").then_some(Self::TODAY));
         found.ok_or_else(|| UnknownWindow(text.chars().take(64).collect()))
     }
 }
@@ -150,13 +206,27 @@ mod tests {
             ("30d", "30d", Window::D90),
             ("2w", "14d", Window::D28),
             ("120s", "2m", Window::M5),
+            ("90s", "90s", Window::M5),
+            ("today", "today", Window::D7),
         ] {
             let window: Window = text.parse().unwrap();
             assert_eq!((window.to_string().as_str(), window.tier()), (shown, tier));
         }
-        for wrong in ["0d", "-1h", "366d", "90s", "1.5h", "d", "7", "9999999999999999w"] {
+        for wrong in ["0d", "-1h", "366d", "301s", "1.5h", "d", "7", "9999999999999999w"] {
             assert!(wrong.parse::<Window>().is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn today_begins_at_local_midnight_also_on_a_day_of_25_hours() {
+        let midnight_us = 20_751 * DAY_US - 2 * HOUR_US;
+        let berlin = Zone::named("Europe/Berlin", 120, vec![(midnight_us + 3 * HOUR_US, 60)]);
+        let start =
+            |after_us| Window::TODAY.start_in(&berlin, midnight_us + after_us) - midnight_us;
+        assert_eq!(
+            [-1, 0, 25 * HOUR_US - 1, 25 * HOUR_US].map(start),
+            [-DAY_US, 0, 0, 25 * HOUR_US]
+        );
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! kept.
 
 use crate::windows::window::Window;
+use schema::Zone;
 use schema::calendar::MINUTE_US;
 
 const WINDOWS: usize = Window::ALL.len();
@@ -22,13 +23,36 @@ impl Zones {
         if window == window.tier() {
             return self.0[window.index()];
         }
-        // The shortest tier moves by the minute, so its start gives the time.
-        let now_us = self.0[0].saturating_mul(MINUTE_US).saturating_add(Window::M5.length_us());
-        window.start_us(now_us).div_euclid(MINUTE_US)
+        window.start_us(self.minute_us()).div_euclid(MINUTE_US)
+    }
+
+    /// The start of the minute that they are of. The shortest tier moves by the minute, so its start gives it.
+    pub(crate) fn minute_us(&self) -> i64 {
+        self.0[0].saturating_mul(MINUTE_US).saturating_add(Window::M5.length_us())
     }
 
     pub(crate) fn start_us(&self, window: Window) -> i64 {
         self.start_min(window).saturating_mul(MINUTE_US)
+    }
+}
+
+/// Where any window begins that is read at one time.
+#[derive(Clone, Copy)]
+pub(crate) struct Edges<'a> {
+    pub(crate) as_of_us: i64,
+    /// As of that time.
+    pub(crate) zones: Zones,
+    pub(crate) time_zone: &'a Zone,
+}
+
+impl Edges<'_> {
+    #[inline]
+    pub(crate) fn start_us(&self, window: Window) -> i64 {
+        if window.has_hop_of_tier() {
+            self.zones.start_us(window)
+        } else {
+            window.start_in(self.time_zone, self.as_of_us)
+        }
     }
 }
 

@@ -5,7 +5,7 @@ mod rhythm;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use features::{Aggregate, DeviceId, FeatureView, Source, Status, Store, Window};
+use features::{Aggregate, Decay, DeviceId, FeatureView, HalfLife, Source, Status, Store, Window};
 use proptest::prelude::*;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::{EntityKind, Kind, fixed};
@@ -45,6 +45,36 @@ pub(crate) fn view(kind: &str, windows: &[Window]) -> FeatureView {
     FeatureView::parse(&text).unwrap()
 }
 
+fn start_us(window: Window, as_of_us: i64) -> i64 {
+    if window == Window::TODAY {
+        return as_of_us - (as_of_us + OFFSET_H * HOUR_US).rem_euclid(DAY_US);
+    }
+    (as_of_us - window.length_us()).div_euclid(window.hop_us()) * window.hop_us()
+}
+
+/// A decayed aggregate, and the same of the values' magnitudes, which bounds its rounding error.
+pub(crate) fn decayed(
+    events: &[Event],
+    decay: Decay,
+    half_life: HalfLife,
+    as_of_us: i64,
+) -> Option<[f64; 2]> {
+    let length_us = half_life.length().length_us();
+    let counted = (as_of_us / length_us - 32) * length_us..=as_of_us;
+    let (mut weights, mut sums) = (0.0, [0.0; 2]);
+    for event in events.iter().filter(|it| counted.contains(&it.at_us)) {
+        let weight = 0.5_f64.powf((as_of_us - event.at_us) as f64 / length_us as f64);
+        let value = fixed::from_micros(fixed::to_micros(event.value).unwrap());
+        weights += weight;
+        sums = [sums[0] + weight * value, sums[1] + weight * value.abs()];
+    }
+    match decay {
+        Decay::Sum => Some(sums),
+        Decay::Count => Some([weights; 2]),
+        Decay::Mean => (weights > 0.0).then(|| sums.map(|sum| sum / weights)),
+    }
+}
+
 /// What a feature says of these readings, computed from the words of `docs/reference/feature-views.md`.
 pub(crate) fn recompute(
     events: &[Event],
@@ -52,7 +82,7 @@ pub(crate) fn recompute(
     window: Window,
     as_of_us: i64,
 ) -> Option<f64> {
-    let start_us = (as_of_us - window.length_us()).div_euclid(window.hop_us()) * window.hop_us();
+    let start_us = start_us(window, as_of_us);
     let mut inside: Vec<(i64, i64)> = events
         .iter()
         .filter(|event| (start_us..=as_of_us).contains(&event.at_us))
@@ -66,7 +96,9 @@ pub(crate) fn recompute(
     match aggregate {
         Aggregate::Count => Some(count as f64),
         Aggregate::Sum => Some(sum as f64 / 1e6),
-        Aggregate::RatePerH => Some(count as f64 * 3.6e9 / (as_of_us - start_us) as f64),
+        Aggregate::RatePerH => {
+            (as_of_us > start_us).then(|| count as f64 * 3.6e9 / (as_of_us - start_us) as f64)
+        }
         Aggregate::Distinct => Some(values().collect::<BTreeSet<_>>().len() as f64),
         // There are no cases here.
         Aggregate::Episodes | Aggregate::Incidents => {
@@ -103,14 +135,7 @@ pub(crate) fn recompute(
             let said = if aggregate == Aggregate::Std { variance.sqrt() } else { variance };
             (count > 1).then_some(said)
         }
-        Aggregate::GapMaxS => {
-            let slot_us = window.slot_s() * 1_000_000;
-            let slots: BTreeSet<i64> =
-                inside.iter().map(|(at_us, _)| at_us.div_euclid(slot_us)).collect();
-            let slots: Vec<i64> = slots.into_iter().collect();
-            let gap = slots.windows(2).map(|pair| pair[1] - pair[0]).max();
-            gap.map(|gap| (gap * window.slot_s()) as f64)
-        }
+        Aggregate::GapMaxS => longest_gap(&inside, window),
         Aggregate::MissedS
         | Aggregate::MissedMaxS
         | Aggregate::LastDayRatio
@@ -122,7 +147,16 @@ pub(crate) fn recompute(
         }
         Aggregate::HourMean | Aggregate::HourZ => hour(&inside, aggregate, start_us, as_of_us),
         Aggregate::TrendPerDay => trend(&inside),
+        Aggregate::Decayed(..) => unreachable!("it has no window"),
     }
+}
+
+fn longest_gap(inside: &[(i64, i64)], window: Window) -> Option<f64> {
+    let slot_us = window.slot_s() * 1_000_000;
+    let slots: BTreeSet<i64> = inside.iter().map(|(at_us, _)| at_us.div_euclid(slot_us)).collect();
+    let slots: Vec<i64> = slots.into_iter().collect();
+    let gap = slots.windows(2).map(|pair| pair[1] - pair[0]).max();
+    gap.map(|gap| (gap * window.slot_s()) as f64)
 }
 
 fn percentile(values: impl Iterator<Item = i128>, percent: u8) -> f64 {
@@ -232,7 +266,8 @@ pub(crate) fn check(
             whole += 1;
             let own = of_kind(events, kind.and_then(|name| name.builtin()));
             // A sensor that was silent since a view asked for it is as one that never spoke.
-            let since_us = store.since_us(view)[at].min(as_of_us - window.length_us());
+            let from_us = start_us(window, as_of_us).max(as_of_us - window.length_us());
+            let since_us = store.since_us(view)[at].min(from_us);
             let spoke = own.iter().any(|event| (since_us..=as_of_us).contains(&event.at_us))
                 || vector.statuses[at] == Status::Present;
             let want = recompute(&own, aggregate, window, as_of_us).filter(|_| spoke);

@@ -6,18 +6,15 @@ use arrow::array::{ArrayRef, RecordBatch};
 use arrow::datatypes::DataType;
 use arrow_flight::decode::FlightRecordBatchStream;
 use futures::TryStreamExt;
-use schema::Event;
-use schema::event::REPLAY;
+use schema::event::{FRAME_SOURCE, REPLAY};
 use schema::table::{Cell, ColumnType};
-use sha2::{Digest as _, Sha256};
+use schema::{Event, EventRef};
 use tonic::{Code, Status};
 use warehouse::{Error, read_column};
 
 use super::{Analyst, EVENT_TABLE, Progress};
 
 const EVENTS_AT_ONCE: usize = 4_096;
-/// Of events that have no source of their own. The Python client has the same, and makes the same ids.
-const SOURCE: &str = "frame";
 /// Equal events are counted among so many, which bounds the memory of a load.
 const COUNTED_MAX: usize = 1 << 20;
 const COLUMNS: [(&str, ColumnType); 10] = [
@@ -163,7 +160,7 @@ fn event_of(cells: [Cell; COLUMNS.len()], fault: &mut Option<Error>) -> Event {
         kind: text(kind),
         value: value.as_number().unwrap_or(f64::NAN),
         unit: text(unit),
-        source: if source == Cell::Null { SOURCE.to_owned() } else { text(source) },
+        source: if source == Cell::Null { FRAME_SOURCE.to_owned() } else { text(source) },
         event_id: text(event_id),
         boot_id,
         // SQL shows it with a sign.
@@ -173,7 +170,7 @@ fn event_of(cells: [Cell; COLUMNS.len()], fault: &mut Option<Error>) -> Event {
     }
 }
 
-/// Makes ids from contents, so that a load which is sent again adds nothing, and equal rows of one load all count.
+/// Gives the events that have no id that of their content.
 #[derive(Default)]
 struct Ids {
     /// How often each content has come in this generation.
@@ -189,13 +186,10 @@ impl Ids {
         if self.counts.len() == COUNTED_MAX {
             *self = Self { counts: BTreeMap::new(), generation: self.generation + 1 };
         }
-        let (time, value) = (event.event_time_us.to_le_bytes(), event.value.to_le_bytes());
-        let content = [&time, &value, event.kind.as_bytes(), b" ", event.device_id.as_bytes()];
-        let digest = Sha256::digest(content.concat());
-        let hash = u64::from_be_bytes(std::array::from_fn(|at| digest[at]));
+        let hash = EventRef::from(&event).content_hash();
         let count = self.counts.entry(hash).or_default();
         *count += 1;
-        event.event_id = format!("{hash:016x}-{}-{count}", self.generation);
+        event.event_id = EventRef::content_id(hash, self.generation, *count);
         event
     }
 }

@@ -184,7 +184,7 @@ impl Live for FakeNode {
         let needs_all =
             [flight::Operation::History, flight::Operation::Ingest].map(flight::Operation::name);
         if needs_all.contains(&operation) && !who.sight.is_all() {
-            return Err(Error::Denied(format!("{} may not call {operation}", who.name)));
+            return Err(Error::denied(format!("{} may not call {operation}", who.name)));
         }
         Ok(())
     }

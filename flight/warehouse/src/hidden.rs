@@ -10,6 +10,7 @@ use schema::sql::identifier;
 use serde::{Deserialize, Serialize};
 
 use crate::Error;
+use crate::messages;
 
 /// The key of a result's schema metadata that lists the hidden columns which were read as NULL.
 pub const HIDDEN_COLUMNS_KEY: &str = "hearth.hidden_columns";
@@ -93,7 +94,11 @@ impl Dependencies {
     /// The refusal of something that needs these columns.
     pub fn refusal(&self, what: &str, class: Class) -> Error {
         let class = format!("{class:?}").to_lowercase();
-        Error::Denied(format!("{what} needs {}, above your class ({class})", self.names()))
+        Error::denied(messages::needs_hidden_columns(what, self.names(), class))
+    }
+
+    pub(crate) fn statement_refusal(&self, class: Class) -> Error {
+        Error::denied(messages::hidden_column(self.names(), format!("{class:?}").to_lowercase()))
     }
 
     fn analysis(&self) -> Option<&str> {

@@ -4,6 +4,7 @@ use schema::lake::SEALED_TABLE;
 use schema::sql::identifier;
 use schema::table::{Mode, Table};
 
+use crate::database::corrections::and_corrected_later;
 use crate::{Answer, CATALOG, Checked, Error, SCHEMA, Warehouse, database::lake::EVENTS_OF};
 
 /// The rows of a history table with `after < log_index <= through`: those in the lake first, the others
@@ -65,7 +66,8 @@ async fn export(
         format!("{CATALOG}.{SCHEMA}.{}", identifier(table.name))
     };
     let sql = format!(
-        "SELECT {columns} FROM {source} WHERE log_index > {after} AND log_index <= {through}"
+        "SELECT {columns} FROM {source} WHERE log_index > {after} AND log_index <= {through}{}",
+        and_corrected_later(table.name, after, through)
     );
     warehouse.reader().run(&Checked::own(&sql), vec![Vec::new()]).await
 }

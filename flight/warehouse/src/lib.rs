@@ -16,6 +16,7 @@ mod garbage;
 mod hidden;
 mod history;
 mod live;
+pub mod messages;
 mod named;
 mod online;
 mod point_in_time;
@@ -39,6 +40,7 @@ pub use database::{
 pub use database::{
     CHILD_NAME, Restarts, RunningQuery, city, engine, scrub, serve_as_child, sql_type,
 };
+pub use database::{Constant, volatile_input};
 pub use database::{Expired, Fetched, captured_view, catalogue_remark, sql_type_of, would_capture};
 pub use flight_wire::{
     Error, FileError, FileFault, HISTORY_HEADER, LOCAL_TIMES_KEY, LOG_INDEX_KEY,
@@ -51,9 +53,11 @@ pub use hidden::{
 pub use history::{export_history, export_history_to_peer};
 pub use live::{CalibrationRow, DriftRow, FeatureRow, FeedRow, GroupRow, Ingested, Live, NodeRow};
 pub use live::{FeaturePosition, FeatureScan};
-pub use named::listed::{Listed, ListedColumns, Probe, catalogue_views, with_catalogue_views};
+pub use named::listed::{
+    Listed, ListedColumns, Probe, catalogue_views, retain_wanted, with_catalogue_views,
+};
 pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
-pub use named::{METRICS, Template, for_columns, wants_rows};
+pub use named::{ColumnRole, METRICS, MeasureColumn, Template, for_columns, for_rows, wants_rows};
 pub use online::{
     CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
 };
@@ -61,6 +65,7 @@ pub use point_in_time::{
     Apart, Expiry, Give, Options, Question, RecordedBatches, RecordedInput, RecordedInputs,
     RecordedReadings, ZONELESS_KEY, expand as expand_features_at, features_sql, take_apart,
 };
+pub use point_in_time::{EventName, StoredEvents};
 pub use portrait::{
     DeviceState, Indicator, LastEvent, NextAction, Portrait, Reason, SiteValues, portrait_messages,
     portrait_schema,

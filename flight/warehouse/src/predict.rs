@@ -3,8 +3,8 @@
 
 use std::{fmt::Debug, sync::Arc};
 
-use arrow::array::{ArrayRef, BooleanArray, Float64Array, StringArray, StructArray};
-use arrow::datatypes::Field;
+use arrow::array::{ArrayRef, BooleanArray, Float64Array, ListArray, StringArray, StructArray};
+use arrow::datatypes::{Field, Float32Type};
 
 use crate::{
     Error,
@@ -24,12 +24,18 @@ pub trait Predictor: Debug + Send + Sync {
     /// One prediction a row. Cells are text, and empty for NULL. It blocks.
     fn predict(&self, columns: &[String], rows: Vec<Vec<String>>)
     -> Result<Vec<Prediction>, Error>;
+
+    /// Whether its predictions have a vector instead of a score.
+    fn gives_vector(&self) -> bool {
+        false
+    }
 }
 
 /// What is added to a row. An empty text is NULL.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Prediction {
     pub score: Option<f64>,
+    pub vector: Vec<f32>,
     pub band: String,
     /// Empty for an unknown entity.
     pub version: String,
@@ -46,13 +52,28 @@ pub struct Prediction {
 }
 
 impl Prediction {
-    /// The columns that are added to a table.
-    pub fn columns(rows: &[Self]) -> StructArray {
+    /// The columns that are added to a table, which depend on what the model gives.
+    pub fn added_columns(rows: &[Self], gives_vector: bool) -> StructArray {
+        let lacking: &[&str] =
+            if gives_vector { &["score", "band", "coverage"] } else { &["vector"] };
+        let (fields, columns, _) = Self::columns(rows).into_parts();
+        let all = fields.iter().cloned().zip(columns);
+        all.filter(|(field, _)| !lacking.contains(&field.name().as_str()))
+            .collect::<Vec<_>>()
+            .into()
+    }
+
+    /// Those of any model.
+    pub(crate) fn columns(rows: &[Self]) -> StructArray {
+        let vectors = rows
+            .iter()
+            .map(|row| (!row.vector.is_empty()).then(|| row.vector.iter().copied().map(Some)));
         let texts = |of: fn(&Self) -> &str| -> ArrayRef {
             let cells = rows.iter().map(|row| Some(of(row)).filter(|text| !text.is_empty()));
             Arc::new(cells.collect::<StringArray>())
         };
-        let columns: [(&str, ArrayRef); 8] = [
+        let columns: [(&str, ArrayRef); 9] = [
+            ("vector", Arc::new(ListArray::from_iter_primitive::<Float32Type, _, _>(vectors))),
             ("score", Arc::new(rows.iter().map(|row| row.score).collect::<Float64Array>())),
             ("band", texts(|row| &row.band)),
             ("version", texts(|row| &row.version)),
@@ -76,6 +97,13 @@ fn live_option(option: &str) -> Option<bool> {
     let words: String = tokens(option).iter().map(|it| it.text.to_ascii_lowercase()).collect();
     let value = words.strip_prefix("live")?;
     value.strip_prefix(":=").or_else(|| value.strip_prefix("=>"))?.parse().ok()
+}
+
+/// The added columns in SQL.
+fn selected(gives_vector: bool) -> String {
+    let added = Prediction::added_columns(&[], gives_vector);
+    let names = added.column_names().into_iter();
+    names.map(|name| format!("hearth_prediction.{name} AS {name}")).collect::<Vec<_>>().join(", ")
 }
 
 /// The statement with its calls rewritten, and the models that must stay registered while it runs.
@@ -120,9 +148,10 @@ pub fn expand(sql: &str, find: Models<'_>) -> Result<(String, Vec<Registered>), 
         };
         let model = string_value(model)
             .ok_or_else(|| wrong("the model comes first, in quotation marks"))?;
-        let registered = Registered::new(find(&model, live)?);
+        let predictor = find(&model, live)?;
+        let (added, registered) = (selected(predictor.gives_vector()), Registered::new(predictor));
         let rewritten = format!(
-            "(SELECT * EXCLUDE (hearth_prediction), unnest(hearth_prediction) FROM (SELECT *, {FUNCTION}('{}', \
+            "(SELECT * EXCLUDE (hearth_prediction), {added} FROM (SELECT *, {FUNCTION}('{}', \
              list_value(UNPACK(alias(COLUMNS(*)))), list_value(UNPACK(COLUMNS(*)::VARCHAR))) \
              AS hearth_prediction FROM {}\n))",
             registered.handle(),

@@ -8,7 +8,7 @@ use schema::dictionary::{Belongs, Owner, belonging};
 use schema::sql::{identifier, literal};
 use schema::{EntityKind, civil};
 
-const RESIDENTS: &str = "SELECT resident_key FROM hearth.civil.restriction";
+pub(crate) const RESIDENTS: &str = "SELECT resident_key FROM hearth.civil.restriction";
 const HISTORY: &str = "hearth.civil.register_history";
 /// Records of people's requests have to show them, and accounts have to add up.
 const EXEMPT: [&str; 9] = [
@@ -44,7 +44,8 @@ fn entity_kinds() -> impl Iterator<Item = (&'static str, String)> {
     lines.filter_map(|line| Some((line.only.as_ref()?.1.as_str(), keys(line)?)))
 }
 
-/// A test that is true for a table's restricted rows and never NULL; `None` if it cannot have any.
+/// A test that is true for a table's restricted rows and never NULL; `None` if it cannot have any. Its subqueries are
+/// not correlated.
 pub(crate) fn restricted_rows(table: &str) -> Option<String> {
     let lines = belonging(table).filter(|_| !EXEMPT.contains(&table))?;
     let tests = lines.iter().filter_map(|line| {
@@ -66,10 +67,20 @@ pub(crate) fn restricted_rows(table: &str) -> Option<String> {
             "\"device_id\" IN (SELECT device_id FROM hearth.civil.device WHERE wearer_key IN ({RESIDENTS}))"
         )),
         "sensor_event" => tests.push(readings_of_any(RESIDENTS, "\"kind\"")),
+        "event_correction" => {
+            tests.push(readings_of_any(RESIDENTS, "\"kind\"").replace("\"log_index\"", "\"event_index\""));
+        }
         "sample_packet" => tests.push(readings_of_any(RESIDENTS, "'acceleration'")),
         "score" => tests.extend(entity_kinds().map(|(kind, keys)| {
             format!("{} = {} AND \"entity\" IN ({keys})", EntityKind::parse_sql("\"entity_kind\""), literal(kind))
         })),
+        _ if let Some(of_other_kind) = is_of_other_kind(table) => {
+            tests = vec![format!("{} AND NOT {of_other_kind}", tests.concat())];
+            tests.extend(entity_kinds().map(|(kind, keys)| {
+                let of_kind = of_model(table, &format!("entity = {}", literal(kind)));
+                format!("{of_kind} AND \"entity\" IN ({keys})")
+            }));
+        }
         "register_history" => tests.extend([
             format!("\"register\" <> 'attribution_row' AND {}", in_history("register", "key")),
             // A device's other wearers keep their versions.
@@ -84,13 +95,40 @@ pub(crate) fn restricted_rows(table: &str) -> Option<String> {
     (!tests.is_empty()).then(|| format!("coalesce({}, false)", tests.join(" OR ")))
 }
 
+/// Whether a version of a row's model passes a test. A review has the model of its decision.
+fn of_model(table: &str, test: &str) -> String {
+    let passes =
+        format!("\"model\" IN (SELECT model FROM hearth.civil.model_version WHERE {test})");
+    if table != "decision_review" {
+        return passes;
+    }
+    format!("\"decision_id\" IN (SELECT decision_id FROM hearth.civil.decision WHERE {passes})")
+}
+
+/// For a table whose `entity` is of the kind that its model scores: whether a row's is no resident, even if their keys
+/// are equal. It is never NULL, and false for a model that names no kind.
+pub(crate) fn is_of_other_kind(table: &str) -> Option<String> {
+    if !["served_score", "decision", "decision_review", "decision_outcome"].contains(&table) {
+        return None;
+    }
+    let others = EntityKind::ALL.into_iter().filter(|kind| !kind.has_resident_keys());
+    let others: Vec<_> = others.map(|kind| literal(kind.as_str())).collect();
+    let is_other = format!("{} IN ({})", EntityKind::parse_sql("entity"), others.join(", "));
+    let (some, not_all) = (of_model(table, &is_other), of_model(table, &format!("NOT {is_other}")));
+    Some(format!("coalesce({some} AND NOT {not_all}, false)"))
+}
+
 /// Whether any version of a register's row has named a restricted resident.
 fn in_history(register: &str, key: &str) -> String {
-    let names = ["resident_key", "other_key", "payer_key"]
-        .map(|column| format!("json_extract_string(cells, '{column}') IN ({RESIDENTS})"));
+    format!("\"{register}\" || ' ' || \"{key}\" IN ({})", rows_naming_restricted("true"))
+}
+
+/// A query for the register and key of the versions that pass a test and name a restricted resident.
+pub(crate) fn rows_naming_restricted(test: &str) -> String {
     format!(
-        "\"{register}\" || ' ' || \"{key}\" IN (SELECT register || ' ' || key FROM {HISTORY} WHERE {})",
-        names.join(" OR ")
+        "SELECT register || ' ' || key FROM (SELECT register, key, \
+         unnest(json_extract_string(cells, ['$.resident_key', '$.other_key', '$.payer_key'])) AS named \
+         FROM {HISTORY} WHERE {test}) WHERE named IN ({RESIDENTS})"
     )
 }
 

@@ -106,12 +106,12 @@ impl Sight {
             return Ok(());
         }
         let role = site.table(table).and_then(|it| it.role.as_deref()).unwrap_or_default();
-        Err(Error::Denied(format!("the table {table} is only for the role {role}")))
+        Err(Error::denied(format!("the table {table} is only for the role {role}")))
     }
 
     /// Refuses who may read reports only.
     pub fn check_free_sql(&self) -> Result<(), Error> {
-        if self.free_sql { Ok(()) } else { Err(Error::Denied(REPORTS.to_owned())) }
+        if self.free_sql { Ok(()) } else { Err(Error::denied(REPORTS.to_owned())) }
     }
 
     /// The regions in words.

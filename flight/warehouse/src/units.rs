@@ -8,7 +8,12 @@ pub fn fen_mark(column: &str) -> String {
     format!("{MARK}{} */", column.replace(['*', '/', ' '], "_"))
 }
 
+/// The columns that such comments name.
+pub(crate) fn marked(sql: &str) -> impl Iterator<Item = &str> {
+    sql.split(MARK).skip(1).filter_map(|it| Some(it.split_once(' ')?.0))
+}
+
 /// The metadata for each such comment.
 pub(crate) fn of(sql: &str) -> impl Iterator<Item = (&'static str, String)> {
-    sql.split(MARK).skip(1).filter_map(|it| Some((KEY, format!("{}: fen", it.split_once(' ')?.0))))
+    marked(sql).map(|column| (KEY, format!("{column}: fen")))
 }

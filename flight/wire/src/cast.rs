@@ -40,6 +40,8 @@ pub fn read_column(kind: ColumnType, array: &ArrayRef) -> Result<Vec<Cell>, Stri
                 .map(Cell::Ints)
         }),
         ColumnType::Reasons => read_lists(&array, read_reasons),
+        ColumnType::Vector if is_text(array.data_type()) => read_texts(&array),
+        ColumnType::Vector => read_lists(&array, read_vector),
     }
 }
 
@@ -256,6 +258,13 @@ fn read_list_items<O: OffsetSizeTrait>(
         .iter()
         .map(|each| each.map_or(Ok(Cell::Null), |item| read(&item)))
         .collect()
+}
+
+fn read_vector(item: &ArrayRef) -> Result<Cell, String> {
+    let numbers = read_reals(&plain(item)?)?;
+    let numbers = numbers.iter().map(|cell| cell.as_number().map(|number| number as f32));
+    let numbers: Vec<f32> = numbers.collect::<Option<_>>().ok_or("a list has an empty item")?;
+    Ok(Cell::Text(schema::site::vector::to_text(&numbers)))
 }
 
 fn whole_text(cell: Cell) -> Result<String, String> {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 
 use crate::{FileError, FileFault};
+use schema::Text;
 
 #[derive(Clone, Debug, Serialize, Deserialize, thiserror::Error)]
 pub enum Error {
@@ -23,7 +24,7 @@ pub enum Error {
     #[error("{0}")]
     Unauthenticated(String),
     #[error("{0}")]
-    Denied(String),
+    Denied(Text),
     /// A stated limit was reached; the limit is in the text.
     #[error("{0}")]
     TooMuch(String),
@@ -48,6 +49,10 @@ pub enum Error {
 }
 
 impl Error {
+    pub fn denied(why: impl Into<Text>) -> Self {
+        Self::Denied(why.into())
+    }
+
     /// True where the same request may succeed later.
     pub fn is_retryable(&self) -> bool {
         matches!(self.code(), Code::Unavailable | Code::DeadlineExceeded | Code::ResourceExhausted)
@@ -80,6 +85,7 @@ impl From<Error> for Status {
         match error {
             Error::Query(message) => proto::ErrorCode::InvalidSql.status(message),
             Error::UnknownView(message) => proto::ErrorCode::ViewNotFound.status(message),
+            Error::Denied(why) => proto::status(Code::PermissionDenied, why),
             _ => Self::new(error.code(), error.to_string()),
         }
     }
@@ -95,7 +101,7 @@ impl From<Status> for Error {
             Code::InvalidArgument | Code::FailedPrecondition => Self::Invalid(text),
             Code::NotFound => Self::NotFound(text),
             Code::Unauthenticated => Self::Unauthenticated(text),
-            Code::PermissionDenied => Self::Denied(text),
+            Code::PermissionDenied => Self::Denied(proto::text_of(&status)),
             Code::ResourceExhausted => Self::TooMuch(text),
             Code::DeadlineExceeded => Self::Late(text),
             Code::Unavailable => Self::Unavailable(text),

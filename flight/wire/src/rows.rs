@@ -27,6 +27,7 @@ pub fn data_type(kind: ColumnType) -> DataType {
         ColumnType::Date => DataType::Date32,
         ColumnType::Texts => list_of(DataType::Utf8),
         ColumnType::Ints => list_of(DataType::Int64),
+        ColumnType::Vector => list_of(DataType::Float32),
         ColumnType::Reasons => list_of(DataType::Struct(reason_fields())),
     }
 }
@@ -149,7 +150,10 @@ impl ColumnBuilder {
             ColumnType::Bool => Self::Bool(BooleanBuilder::with_capacity(rows)),
             ColumnType::Int => Self::Int(Int64Builder::with_capacity(rows)),
             ColumnType::Real => Self::Real(Float64Builder::with_capacity(rows)),
-            ColumnType::Text => Self::Text(BinaryBuilder::with_capacity(rows, rows * TEXT_BYTES)),
+            // Stored rows have a vector as text. Only SQL turns it into a list.
+            ColumnType::Text | ColumnType::Vector => {
+                Self::Text(BinaryBuilder::with_capacity(rows, rows * TEXT_BYTES))
+            }
             ColumnType::Time => Self::Time(TimestampMicrosecondBuilder::with_capacity(rows)),
             ColumnType::Date => Self::Date(Date32Builder::with_capacity(rows)),
             ColumnType::Texts => Self::Texts(ListBuilder::new(StringBuilder::new())),

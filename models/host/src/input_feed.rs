@@ -4,7 +4,7 @@ use metrics::Origin;
 use parking_lot::{Condvar, Mutex};
 use schema::civil::SCORE_MODEL;
 use schema::table::{Mode, Table};
-use schema::{Cells, Change, EncodedRows, EntityKind};
+use schema::{Cells, Change, EncodedRows, EntityKind, Kind, KindSet};
 use scores::Touch;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,9 +21,11 @@ const CLOCK_EVERY: Duration = Duration::from_millis(100);
 pub struct Interest {
     /// `None` while no version is active: the next one may be about any entity.
     pub entity: Option<EntityKind>,
-    /// A bit for the code of each event kind that wakes the scorer. Other kinds are still collected, because a
+    /// The event kinds that wake the scorer. Other kinds are still collected, because a
     /// version that has just been activated may read them.
-    pub kinds: u128,
+    pub kinds: KindSet,
+    /// Those of `kinds` that cannot change the model's output. The scorer finds them when it next looks at the clock.
+    pub unused_kinds: Vec<Kind>,
     pub tables: BTreeSet<&'static str>,
     /// The names of the models whose rows of the table `score` are read.
     pub models: BTreeSet<Vec<u8>>,
@@ -31,7 +33,7 @@ pub struct Interest {
 
 impl Interest {
     pub fn includes(&self, touch: &Touch) -> bool {
-        self.entity == Some(touch.entity) && (self.kinds >> touch.kind.code()) & 1 == 1
+        self.entity == Some(touch.entity) && self.kinds.contains(touch.kind_code)
     }
 }
 
@@ -75,6 +77,8 @@ struct Mailbox {
     oldest_us: Option<i64>,
     is_woken: bool,
     wants_any_entry: bool,
+    /// How long the scorer's last wait took.
+    slept: Duration,
     is_closed: bool,
 }
 
@@ -99,7 +103,11 @@ impl InputFeed {
         }
         if let new @ [_, ..] = &changed.touches[before..] {
             changed.entries.push((origin, new.len()));
-            if new.iter().any(|touch| interest.includes(touch)) {
+            let wakes = |it: &Touch| {
+                interest.includes(it)
+                    && interest.unused_kinds.iter().all(|kind| kind.code() != it.kind_code)
+            };
+            if new.iter().any(wakes) {
                 oldest_us.get_or_insert(origin.time_us);
                 *is_woken = true;
             }
@@ -154,11 +162,15 @@ impl InputFeed {
 
     /// Blocks until there is something to look at since the last [`Self::take`].
     pub fn wait(&self) {
-        let (until, mut mailbox) = (Instant::now() + CLOCK_EVERY, self.mailbox.lock());
-        self.woken.wait_while_until(&mut mailbox, |it| !it.is_woken, until);
+        let (begun, mut mailbox) = (Instant::now(), self.mailbox.lock());
+        // On an idle log, no entry is likely to come so soon.
+        if mailbox.slept < 2 * CLOCK_EVERY {
+            self.woken.wait_while_until(&mut mailbox, |it| !it.is_woken, begun + CLOCK_EVERY);
+        }
         mailbox.wants_any_entry = true;
         self.woken.wait_while(&mut mailbox, |it| !it.is_woken && it.entries == 0);
         mailbox.wants_any_entry = false;
+        mailbox.slept = begun.elapsed();
     }
 
     /// Wakes the scorer if the last entry concerns it.

@@ -33,6 +33,10 @@ pub trait Host: std::fmt::Debug + Send + Sync {
     /// Whether an entry waits for a [`StateGuard`] to be dropped.
     fn is_apply_waiting(&self) -> bool;
     fn watch_applied(&self) -> watch::Receiver<u64>;
+    /// Changes at least whenever the registry's revision has.
+    fn watch_registry(&self) -> watch::Receiver<u64> {
+        self.watch_applied()
+    }
     /// The changes that entries make from now on, for as long as the feed is held.
     fn input_feed(&self) -> Arc<InputFeed>;
     /// A model package by its content address, from this node or a peer.

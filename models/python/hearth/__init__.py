@@ -14,7 +14,7 @@ from . import activity, linfa, ordinal, refusals, satisfaction, scorecard, survi
 from .client import Client, connect
 from .client.entities import Entity
 from .client.events import Events
-from .client.features import Feature, Field, feature, request
+from .client.features import Feature, Field, feature, request, sequence
 from .client.models import Model
 from .client.monitoring import Backtest, Drift
 from .client.scores import Score, Watch
@@ -29,5 +29,5 @@ from .subscription import watch
 
 __all__ = ["Backtest", "Client", "Drift", "Entity", "Events", "Feature", "Field", "HearthError", "HearthWarning",
            "LocalNode", "Model", "Pushed", "Receipt", "Score", "View", "Watch", "activity", "connect", "feature",
-           "linfa", "local", "ordinal", "push", "refusals", "report", "request", "satisfaction", "scorecard", "sign_in",
-           "survival", "watch"]
+           "linfa", "local", "ordinal", "push", "refusals", "report", "request", "satisfaction", "scorecard",
+           "sequence", "sign_in", "survival", "watch"]

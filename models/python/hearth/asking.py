@@ -10,13 +10,13 @@ ROWS_PER_CALL = 500
 TYPES = {"float32": "FP32", "float64": "FP64", "int64": "INT64", "int32": "INT32", "bool": "BOOL", "object": "BYTES"}
 
 
-def ask(cluster: Cluster, name: str, version: str, feed: dict[str, np.ndarray]) -> np.ndarray:
+def ask(cluster: Cluster, name: str, version: str, feed: dict[str, np.ndarray], output: str = "score") -> np.ndarray:
     """By the Open Inference Protocol, as services ask, but not counted for drift."""
     scores: list[np.ndarray] = []
     for at in range(0, len(next(iter(feed.values()))), ROWS_PER_CALL):
         part = {name: values[at:at + ROWS_PER_CALL] for name, values in feed.items()}
         answer = cluster.call("inference.GRPCInferenceService/ModelInfer", [{
-            "model_name": name, "model_version": version, "outputs": [{"name": "score"}],
+            "model_name": name, "model_version": version, "outputs": [{"name": output}],
             "parameters": {"watch": {"bool_param": False}},
             "inputs": [{"name": name, "datatype": TYPES[values.dtype.name], "shape": values.shape}
                        for name, values in part.items()],

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import socket
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Optional, TypeVar
 
@@ -184,9 +184,10 @@ class Cluster:
         except grpc.RpcError as error:
             raise UnavailableError(error.details(), False) from error
 
-    def push(self, package: bytes, author: str) -> Any:
+    def push(self, package: bytes, author: str, tags: Optional[Mapping[str, Any]] = None) -> Any:
+        head: dict[str, Any] = {"author": author, **({"tags": _tag_texts(tags)} if tags else {})}
         parts = [package[at:at + CHUNK_BYTES] for at in range(0, len(package), CHUNK_BYTES)]
-        requests = ({"author": author, "chunk": part} for part in parts)
+        requests = ({**head, "chunk": part} for part in parts)
         return self.call("hearth.v1.Models/Push", requests, PUSHED_WITHIN_S)
 
     def change(self, name: str, version: str, action: str, actor: str, accept_not_compared: bool = False,
@@ -197,6 +198,11 @@ class Cluster:
         if action in ("activate", "canary", "shadow"):
             self.wait_for_backfill(name, version)
         return self.call("hearth.v1.Models/Change", [step])
+
+    def set_tags(self, name: str, version: str, tags: Mapping[str, Any], actor: str) -> None:
+        if tags:
+            self.call("hearth.v1.Models/SetTags",
+                      [{"name": name, "version": version, "tags": _tag_texts(tags), "actor": actor}])
 
     def wait_for_backfill(self, name: str, version: str) -> None:
         """Shows progress on stderr until the model's view has its history, or the backfill fails."""
@@ -270,3 +276,8 @@ class Cluster:
         for answer in self._call(path, [{"file_containing_symbol": symbol}], PING_AFTER_S + PING_TIMEOUT_S):
             for file in answer.file_descriptor_response.file_descriptor_proto:
                 self._pool.AddSerializedFile(file)
+
+
+def _tag_texts(tags: Mapping[str, Any]) -> dict[str, str]:
+    """None or an empty text removes a tag."""
+    return {key: "" if value is None else str(value) for key, value in tags.items()}

@@ -10,13 +10,13 @@ from typing import Any, Optional
 import numpy as np
 import onnxruntime
 
-from .errors import HearthError
+from .errors import HearthError, one_line
 from .export import Exported
 from .score import Score
 from .signature import Column
 from .table import Table
 from .texts import with_portable_locale
-from .tokenized import TokenizedSession, tokenizer_file
+from .tokenized import TokenizedSession, tokenizer_file, without_needless_padding
 
 TYPES = {"float": np.float32, "double": np.float64, "int64": np.int64, "int32": np.int32, "bool": np.bool_}
 
@@ -67,6 +67,15 @@ class Runner:
     def run(self, table: Table) -> Any:
         return _run(self._session, self.feed(table), len(table))
 
+    def each_row(self, table: Table, output: str) -> list[np.ndarray]:
+        """An output for each row by itself, since the rows of a transformer differ in length."""
+        feed, run = self.feed(table), getattr(self._session, "run_unpadded", self._session.run)
+        try:
+            return [run([output], {name: values[at:at + 1] for name, values in feed.items()})[0][0]
+                    for at in range(len(table))]
+        except Exception as error:  # Its errors have no common class.
+            raise HearthError(f"the exported file does not take X: {one_line(error)}") from error
+
     def labels(self, table: Table) -> np.ndarray:
         return np.ravel(_run(self._session, self.feed(table), len(table), "label"))
 
@@ -95,8 +104,9 @@ def inputs_of(onnx: bytes, table: Table, columns: Optional[dict[str, Column]] = 
 
 
 def with_tokenizer(exported: Exported, tokenizer: Any) -> Exported:
-    file = tokenizer_file(tokenizer)
-    classes = TokenizedSession(_session(exported.onnx), file).classes
+    file, session = tokenizer_file(tokenizer), _session(exported.onnx)
+    classes = TokenizedSession(session, file).classes
+    file = without_needless_padding(file, session)
     return replace(exported, tokenizer=file, classes=list(range(classes)) or exported.classes)
 
 
@@ -202,7 +212,7 @@ def _run(session: Any, feed: dict[str, np.ndarray], rows: int, output: str = "")
     named = [name for name in real if "probab" in name.lower()] or real
     named = [each.name for each in session.get_outputs() if each.name.startswith(output)] if output else named
     if len(named) != 1:
-        raise HearthError(f"the file has {len(named)} outputs that could be the score; export one")
+        raise HearthError(f"the file has {len(named)} outputs that could be the score; export one, or give vector=")
     # Many files are exported for a batch of one.
     size = 1 if session.get_inputs()[0].shape[0] == 1 else ROWS_PER_RUN
     parts = [{name: values[at:at + size] for name, values in feed.items()} for at in range(0, rows, size)]

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
-import io
 import warnings
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -23,6 +21,7 @@ from .form import OPSET as OPSET
 from .formula import Formula
 from .frames import precisions, text_gap
 from .from_skl2onnx import SKL2ONNX as SKL2ONNX
+from .from_torch import Module, Shapes
 from .graph import Feature, Graph
 from .scorecard import Scorecard
 from .signature import Column
@@ -57,7 +56,7 @@ class Exported:
     suspects: str = ""  # Appended to the message if the comparison fails.
 
 
-def export(model: Any, table: Table) -> Exported:
+def export(model: Any, table: Table, shapes: Optional[Shapes] = None) -> Exported:
     if isinstance(model, (str, Path)):
         return _file(Path(model).read_bytes(), Path(model).name)
     if isinstance(model, onnx.ModelProto):
@@ -71,7 +70,7 @@ def export(model: Any, table: Table) -> Exported:
     family = libraries(model)
     title = type(model).__name__
     if "torch" in family:
-        return _torch(model, table, title)
+        return _torch(model, table, title, shapes or {})
     if "sklearn" in family or reader(model):
         return _tabular(model, table)
     raise HearthError(
@@ -191,37 +190,12 @@ def no_direction(title: str) -> HearthError:
         "rows highest, so end its graph in a Neg, or push a fitted IsolationForest")
 
 
-def _torch(model: Any, table: Table, title: str) -> Exported:
-    torch = load("torch", "torch", title)
+def _torch(model: Any, table: Table, title: str, shapes: Shapes) -> Exported:
     if table.texts:
         raise HearthError(f"{title} takes numbers, X has text in {', '.join(table.texts)}")
-    is_program = title == "ExportedProgram"
-
-    def answers(rows: Any) -> np.ndarray:
-        """As in service: without dropout, whatever state the module is in."""
-        if is_program:
-            return np.asarray(model.module()(torch.from_numpy(Table.of(rows).matrix())).detach().numpy())
-        was_training = model.training
-        model.eval()
-        try:
-            with torch.no_grad():
-                return np.asarray(model(torch.from_numpy(Table.of(rows).matrix())).cpu().numpy())
-        finally:
-            model.train(was_training)
-
     example = table.take(np.arange(min(2, len(table))))
+    module = Module.taking(model, example, shapes)
     # A module has no labels: its columns are classes by their numbers.
-    wide = answers(example.source).shape[1:]
+    wide = module.answers(example).shape[1:]
     classes = list(range(wide[0])) if wide and wide[0] > 1 else None
-    output = "probabilities" if classes else "score"
-    if is_program:
-        load("onnxscript", "onnxscript", "a model of torch.export")
-        made = torch.onnx.export(model, input_names=[FEATURES], output_names=[output], dynamo=True, verbose=False)
-        return Exported(made.model_proto.SerializeToString(), title, answers, classes)
-    older = {"dynamo": False} if "dynamo" in inspect.signature(torch.onnx.export).parameters else {}
-    file = io.BytesIO()
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        torch.onnx.export(model, (torch.from_numpy(example.matrix()),), file, input_names=[FEATURES],
-                          output_names=[output], dynamic_axes={FEATURES: {0: "rows"}, output: {0: "rows"}}, **older)
-    return Exported(file.getvalue(), title, answers, classes)
+    return Exported(module.to_onnx(example, "probabilities" if classes else "score"), title, module.answers, classes)

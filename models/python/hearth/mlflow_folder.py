@@ -61,6 +61,10 @@ class MlflowFolder:
         except Exception as error:  # Unpickling can raise anything.
             raise HearthError(f"{path} cannot be loaded: {_one_line(error)}; see its requirements.txt") from error
 
+    def tags(self) -> dict[str, str]:
+        """The run that logged the model. A folder that was only saved has none."""
+        return {"run_id": str(self._described["run_id"])} if self._described.get("run_id") else {}
+
     def example(self) -> Optional[Table]:
         """The input example that was saved with the model."""
         info = self._described.get("saved_input_example_info") or {}

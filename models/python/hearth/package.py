@@ -19,10 +19,13 @@ from .score import EXACT, Score
 from .signature import text as text
 from .skill import ANOMALY
 from .table import Table
+from .vectors import OUTPUT, Vector
 
 GOLDEN_MOST = 200
 BACKGROUND_MOST = 1_000
 TEXT_CHARS_MAX = 4_096
+# Golden rows have the first numbers of a vector, which another processor may round otherwise.
+GOLDEN_NUMBERS, VECTOR_TOLERANCE = 16, 1e-4
 
 
 @dataclass(frozen=True)
@@ -55,11 +58,7 @@ def write(version: Version, view: Any, exported: Exported, score: Score, table: 
     tolerance = EXACT
     if view is not None or table.scalars == table.names:
         golden = spread(table, GOLDEN_MOST)
-        golden = golden[compared.fits[golden]]
-        for column in table.ordered(table.texts).columns:
-            golden = golden[[len(each) <= TEXT_CHARS_MAX for each in column[golden]]]
-        if not len(golden):
-            raise HearthError(f"a view gives the first {TEXT_CHARS_MAX:,} characters of a text: train on those")
+        golden = _with_whole_texts(table, golden[compared.fits[golden]])
         # Twice what was seen: another processor may round otherwise.
         tolerance = max(EXACT, float(f"{2 * compared.away[golden].max():.1e}"))
         rows = table.matrix() if table.scalars == table.names else _cells(table)
@@ -68,9 +67,7 @@ def write(version: Version, view: Any, exported: Exported, score: Score, table: 
     lines = [*_head(version, file_format), f"golden.tolerance = {tolerance}"]
     if version.no_skill:
         lines.append(f"no_skill = {text(version.no_skill)}")
-    if view is not None:
-        lines += [f"entity = {text(view.entity)}", f"view = {text(view.name)}",
-                  f"features = [{', '.join(map(text, table.names))}]"]
+    lines += _view_keys(view, table)
     if table.gaps().any():
         lines.append("input.gaps = true")  # The file was seen to answer them as the library does.
     if exported.ranks == ANOMALY and "output" not in toml_text.loads(version.manifest):
@@ -79,6 +76,38 @@ def write(version: Version, view: Any, exported: Exported, score: Score, table: 
         lines.append(f"output.class = {text(score.positive)}")
     files["manifest.toml"] = "\n".join([*lines, version.manifest, ""]).encode()
     return files
+
+
+def write_vectors(version: Version, view: Any, exported: Exported, vector: Vector, table: Table,
+                  vectors: np.ndarray) -> dict[str, bytes]:
+    """The files of a model that gives a vector. It has no reference rows, since nothing is explained or watched."""
+    made_by = "\n\n".join(filter(None, [f"{exported.title}. It gives a vector of {vectors.shape[1]} numbers.",
+                                        exported.about]))
+    files = {"model.onnx": exported.onnx,
+             "card.md": card(f"{version.name} {version.version}", version.intended_use, made_by, table, vectors, None)}
+    if exported.tokenizer:
+        files[tokenized.FILE] = exported.tokenizer
+    if view is not None or table.scalars == table.names:
+        golden = _with_whole_texts(table, spread(table, GOLDEN_MOST))
+        files["golden.csv"] = csv(table.names, _cells(table)[golden], vectors[golden, :GOLDEN_NUMBERS])
+    tolerance = VECTOR_TOLERANCE * max(1.0, float(np.ceil(np.abs(vectors).max())))
+    lines = [*_head(version, "onnx"), f"golden.tolerance = {tolerance}", *_view_keys(view, table), *vector.manifest()]
+    return {**files, "manifest.toml": "\n".join([*lines, version.manifest, ""]).encode()}
+
+
+def _with_whole_texts(table: Table, places: np.ndarray) -> np.ndarray:
+    for column in table.ordered(table.texts).columns:
+        places = places[[len(each) <= TEXT_CHARS_MAX for each in column[places]]]
+    if not len(places):
+        raise HearthError(f"a view gives the first {TEXT_CHARS_MAX:,} characters of a text: train on those")
+    return places
+
+
+def _view_keys(view: Any, table: Table) -> list[str]:
+    if view is None:
+        return []
+    return [f"entity = {text(view.entity)}", f"view = {text(view.name)}",
+            f"features = [{', '.join(map(text, table.names))}]"]
 
 
 def write_without_rows(version: Version, exported: Exported, positive: Any) -> dict[str, bytes]:
@@ -120,14 +149,15 @@ def csv(names: list[str], rows: np.ndarray, scores: Optional[np.ndarray] = None)
     """Numbers in plain digits. A heading keeps nothing that has a meaning of its own in these files."""
     heads = ["".join("_" if letter in ',"[]\r\n' else letter for letter in name) for name in names]
     if scores is not None:
-        heads = [f"{name}_" if name == "score" else name for name in heads] + ["score"]
+        heads = [f"{name}_" if name == "score" else name for name in heads]
+        heads += ["score"] if np.ndim(scores) == 1 else [f"{OUTPUT}[{at}]" for at in range(scores.shape[1])]
     out = StringIO()
     # Quotes around every text preserve its spaces, and distinguish an empty one from a blank line.
     lines = writer(out, lineterminator="\n", quoting=QUOTE_ALL if rows.dtype == object else QUOTE_MINIMAL)
     lines.writerow(heads)
     for at, row in enumerate(rows):
         cells = [str(value) for value in row]
-        lines.writerow(cells if scores is None else [*cells, repr(float(scores[at]))])
+        lines.writerow(cells if scores is None else [*cells, *(repr(float(it)) for it in np.ravel(scores[at]))])
     return out.getvalue().encode()
 
 

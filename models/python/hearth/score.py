@@ -58,7 +58,8 @@ class Score:
         if wide == 1:
             return values[:, 0]
         if wide != len(self.classes or []):
-            raise HearthError(f"the model gives {wide} numbers a row, and one is the score: let it give that one alone")
+            raise HearthError(f"the model gives {wide} numbers a row, and one is the score: let it give that one "
+                              "alone, or push it with vector=True")
         return np.asarray(values[:, self.place])
 
     def truth(self, labels: Any) -> np.ndarray:

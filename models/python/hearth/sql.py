@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future, wait
 from contextlib import ExitStack, suppress
 from functools import partial
@@ -13,6 +13,7 @@ from uuid import uuid4
 
 from .cluster import LINEARIZABLE, PING_AFTER_S, Cluster, Refused, UnavailableError
 from .errors import HearthError, Library
+from .progress import Progress
 
 flightsql = Library("adbc_driver_flightsql.dbapi", "adbc-driver-flightsql pyarrow", "SQL")
 pa = Library("pyarrow", "pyarrow", "SQL")
@@ -20,6 +21,8 @@ T = TypeVar("T")
 MESSAGE_BYTES_MAX = 256 << 20
 # A node takes messages of 64 MiB, which leaves room for rows of uneven size.
 BATCH_BYTES = 4 << 20
+# Each part of a long list scans the events once, so there are few. One that takes too long is halved.
+ROWS_PER_QUERY, HALVED_ROWS_MIN = 250_000, 1_000
 
 
 class TooLargeError(Refused):
@@ -50,6 +53,26 @@ class Sql:
                 return cursor.fetch_arrow_table()
 
         return self.run(execute, uuid4().hex if tables else None)
+
+    def query_in_parts(self, statement: str, rows: Any, label: str, parameters: Sequence[Any] = ()) -> list[Any]:
+        """Runs a statement on each slice of an Arrow table, which it reads as `{sent}`."""
+        # All connections of one token share their temporary tables.
+        name, found, done, size = f"rows_{uuid4().hex}", [], 0, ROWS_PER_QUERY
+        # A table without rows cannot be sent.
+        sent = name if len(rows) else f"(FROM {name} LIMIT 0)"
+        rows = rows if len(rows) else pa.Table.from_pylist([{}], rows.schema)
+        with Progress(label, len(rows)) as progress:
+            while done < len(rows):
+                progress.show(done)
+                part = rows.slice(done, size)
+                try:
+                    found.append(self.query(statement.format(sent=sent), parameters, {name: part}))
+                    done += len(part)
+                except TooLargeError:
+                    if len(part) <= HALVED_ROWS_MIN:
+                        raise
+                    size = len(part) // 2
+        return found
 
     def run(self, work: Callable[[Any], T], scope: Optional[str] = None) -> T:
         """Calls `work` with an ADBC cursor, and again at another node if this one fails.

@@ -144,7 +144,8 @@ def _column(name: str, values: np.ndarray) -> np.ndarray:
         try:
             return np.array([np.stack(value) for value in values], dtype=np.float32)
         except (TypeError, ValueError) as error:
-            raise HearthError(f"column {name} needs a sequence of the same shape in every row") from error
+            raise HearthError(f"column {name} needs a sequence of the same shape in every row: leave out the rows "
+                              "that lack it") from error
     missing = np.array([is_missing(value) for value in values], dtype=bool)
     if all(isinstance(value, (bool, int, float, np.number, np.bool_)) for value in values[~missing]):
         numbers = np.full(len(values), np.nan)

@@ -13,7 +13,8 @@ from .errors import HearthError, load, one_line
 from .table import TEXT
 
 FILE = "tokenizer.json"
-TOKEN_INPUTS = {"input_ids": "ids", "attention_mask": "attention_mask", "token_type_ids": "type_ids"}
+MASK = "attention_mask"
+TOKEN_INPUTS = {"input_ids": "ids", MASK: MASK, "token_type_ids": "type_ids"}
 LOGITS, PROBABILITIES = "logits", "probabilities"
 TOKENS_DEFAULT, TOKENS_MAX = 512, 8_192
 
@@ -38,6 +39,15 @@ def tokenizer_file(tokenizer: Any) -> bytes:
     if not hasattr(tokenizer, "to_str"):
         raise HearthError(f"{type(tokenizer).__name__} cannot be saved as {FILE}: give the path of that file")
     return str(tokenizer.to_str()).encode()
+
+
+def without_needless_padding(file: bytes, session: Any) -> bytes:
+    """Padding only costs time if the model takes any number of tokens and a mask."""
+    is_free = {each.name: not isinstance(each.shape[-1], int) for each in session.get_inputs() if each.shape}
+    tokenizer = json.loads(file)
+    if not (is_free.get("input_ids") and is_free.get(MASK) and tokenizer.get("padding")):
+        return file
+    return json.dumps({**tokenizer, "padding": None}, ensure_ascii=False).encode()
 
 
 class TokenizedSession:
@@ -69,12 +79,23 @@ class TokenizedSession:
         added = [Port(PROBABILITIES, "tensor(float)", [1, self.classes])] if self.classes else []
         return [*self._session.get_outputs(), *added]
 
-    def run(self, outputs: list[str], feed: dict[str, np.ndarray]) -> list[np.ndarray]:
+    def _encode(self, feed: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
         encoded = self._tokenizer.encode(feed[TEXT].item())
         inputs = {name: values for name, values in feed.items() if name != TEXT}
         for each in self._tokens:
             kind = each.type[len("tensor("):-1].replace("float", "float32")
             inputs[each.name] = np.array([getattr(encoded, TOKEN_INPUTS[each.name])], kind)
+        return inputs
+
+    def run_unpadded(self, outputs: list[str], feed: dict[str, np.ndarray]) -> list[np.ndarray]:
+        """Outputs of the file itself. One with a row for each token loses those of the padding."""
+        inputs = self._encode(feed)
+        mask = inputs.get(MASK)
+        return [each[:, mask[0] != 0] if mask is not None and each.shape[:-1] == mask.shape else each
+                for each in self._session.run(outputs, inputs)]
+
+    def run(self, outputs: list[str], feed: dict[str, np.ndarray]) -> list[np.ndarray]:
+        inputs = self._encode(feed)
         if not self.classes:
             return list(self._session.run(outputs, inputs))
         logits = self._session.run([LOGITS], inputs)[0].astype(np.float64)

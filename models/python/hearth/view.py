@@ -14,9 +14,12 @@ from .table import SEQUENCE, TEXT, Table
 
 
 def as_view_gives(table: Table, view: Any) -> Table:
-    """Names a plain column of texts or of sequences as the view does, and puts sequences as [time, channel]."""
+    """Names a plain column of texts, sequences or vectors as the view does, and puts sequences as [time, channel]."""
     if not table.is_frame and table.names in ([TEXT], [SEQUENCE]) and len(view.features) == 1:
         table = replace(table, names=[view.features[0].name])
+    if not table.is_frame and table.scalars == table.names \
+            and [list(getattr(each, "shape", ())) for each in view.features] == [[len(table.names)]]:
+        table = replace(table, names=[view.features[0].name], columns=[table.matrix()])
     columns = dict(zip(table.names, table.columns))
     for feature in (each for each in view.features if each.name in table.sequences):
         column, shape = columns[feature.name], tuple(getattr(feature, "shape", ()))
@@ -27,6 +30,13 @@ def as_view_gives(table: Table, view: Any) -> Table:
         else:
             raise HearthError(f"{feature.name} has the shape {column.shape[1:]} in X, and {shape} in view {view.name}")
     return replace(table, columns=list(columns.values()))
+
+
+def flat_shapes(table: Table, view: Any) -> dict[str, tuple[int, ...]]:
+    """The steps and channels of the view's sequences that the table has as flat lists."""
+    sizes = {name: column.shape[1:] for name, column in zip(table.names, table.columns)}
+    return {each.name: tuple(each.shape) for each in view.features
+            if len(each.shape) == 2 and sizes.get(each.name) == (np.prod(each.shape),)}
 
 
 def in_order(file: bytes, table: Table, view: str, features: Sequence[str]) -> bytes:

@@ -12,8 +12,8 @@ from .cluster import Cluster, Refused
 from .errors import HearthError
 
 Definition = dict[str, Any]
-# A name in an expression, but not a function or a part of request.NAME or clock.NAME.
-NAME = re.compile(r"(?<![\w.])[A-Za-z_]\w*(?![\w.]|\s*\()")
+# A name in an expression, but not a function or a part of request.NAME or clock.NAME. A quoted text matches whole.
+NAME = re.compile(r"'[^']*'|(?<![\w.])[A-Za-z_]\w*(?![\w.]|\s*\()")
 STEM_BYTES_MAX = 55
 
 

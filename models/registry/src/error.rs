@@ -20,4 +20,7 @@ pub enum Error {
     /// A step that the state of the version does not allow.
     #[error("{0}")]
     Illegal(String),
+    /// A step that only a closed gate keeps from being taken.
+    #[error("{0}; let it run in shadow, or use --force with a --reason")]
+    Gate(String),
 }

@@ -177,7 +177,7 @@ impl Compared {
     }
 }
 
-/// An [`Error::Illegal`] with the gate in it, unless all are open.
+/// An [`Error::Gate`], unless all are open.
 pub(crate) fn pass(
     what: &str,
     gates: &Gates,
@@ -185,9 +185,9 @@ pub(crate) fn pass(
     forced: bool,
 ) -> Result<(), Error> {
     match gates.closed_by(compared) {
-        Some(closed) if !forced => Err(Error::Illegal(format!(
-            "{what} is stopped by a gate: {closed}; let it run in shadow, or use --force with a --reason"
-        ))),
+        Some(closed) if !forced => {
+            Err(Error::Gate(format!("{what} is stopped by a gate: {closed}")))
+        }
         _ => Ok(()),
     }
 }

@@ -14,6 +14,8 @@
 mod error;
 mod footprint;
 mod gates;
+mod labels;
+mod messages;
 mod name;
 mod registry;
 mod routing;
@@ -23,6 +25,7 @@ mod version;
 pub use error::Error;
 pub use footprint::Footprint;
 pub use gates::{Compared, Gates, NANO};
+pub use labels::{Tags, check_tags};
 pub use name::check_name;
 pub use registry::{Killed, Registry};
 pub use routing::{Route, bucket, in_canary, in_shadow};

@@ -47,6 +47,9 @@ pub(crate) struct Entry {
     /// The latest changes, the newest last.
     changes: Vec<Change>,
     changes_total: u64,
+    /// The version that each alias names.
+    #[serde(default, with = "schema::added")]
+    pub(crate) aliases: BTreeMap<String, String>,
 }
 
 /// Who switched a model off, when and why.
@@ -78,6 +81,10 @@ impl Registry {
         }
         let none = Entry::default();
         let entry = self.models.get(name).map_or(&none, Arc::as_ref);
+        if entry.aliases.contains_key(&push.version) {
+            let refusal = crate::messages::model_alias_is_version(name, &push.version);
+            return Err(Error::Illegal(refusal.to_string()));
+        }
         match entry.versions.get(&push.version) {
             Some(known) if known.digests == push.digests && known.status != Status::Refused => {
                 return Ok(false);
@@ -189,12 +196,13 @@ impl Registry {
         Ok(())
     }
 
-    /// The version that answers: the one asked for, or with an empty version the active one.
+    /// The version that answers: the one asked for, also by an alias, or with an empty version the active one.
     pub fn resolve(&self, name: &str, version: &str) -> Result<&Version, Error> {
         if version.is_empty() {
             return self.route(name).map(|route| route.active);
         }
         self.answering(name)?;
+        let version = self.resolve_alias(name, version);
         let record = self.version(name, version)?;
         if record.status.answers() {
             return Ok(record);
@@ -397,6 +405,7 @@ fn pushed(push: Push, now_us: i64) -> Version {
         verdicts: BTreeMap::new(),
         voters: BTreeSet::new(),
         compared: Compared::default(),
+        tags: BTreeMap::new(),
     }
 }
 

@@ -109,6 +109,8 @@ pub struct Version {
     pub voters: BTreeSet<u64>,
     /// Since it was last put into shadow.
     pub compared: Compared,
+    #[serde(default, with = "schema::added")]
+    pub tags: crate::Tags,
 }
 
 /// What a node found when it validated a version.

@@ -89,7 +89,7 @@ fn of<'a>(registry: &'a Registry, version: &str) -> &'a Version {
 #[track_caller]
 fn illegal<T: std::fmt::Debug>(result: Result<T, Error>, fragment: &str) {
     let error = result.unwrap_err();
-    assert!(matches!(error, Error::Illegal(_)), "{error:?}");
+    assert!(matches!(error, Error::Illegal(_) | Error::Gate(_)), "{error:?}");
     assert!(error.to_string().contains(fragment), "{error}");
 }
 

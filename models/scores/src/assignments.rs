@@ -107,7 +107,7 @@ impl Scoring {
     ) -> Result<(), Refusal> {
         let (model, name) = (texts[0], purpose.as_str());
         if model != name && !self.can_feed(purpose, model) {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "{name} needs an active model with a view of the entity {}, and {model:.64} is none",
                 purpose.entity()
             )));

@@ -1,8 +1,8 @@
 //! Scores of one model version, as the leader's scorer writes them into the log.
 
 use crate::{ScoreAlert, ScoreRecord};
-use schema::EntityKind;
 use schema::table::Cell;
+use schema::{EntityKind, Text};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -64,7 +64,7 @@ pub struct Finding {
     /// The end of the window that a sequence model scored; 0 for other models.
     pub event_us: i64,
     /// What raised the score most, in the manifest's words.
-    pub reasons: Vec<String>,
+    pub reasons: Vec<Text>,
 }
 
 impl ScoreBatch {

@@ -3,7 +3,7 @@
 //! Every node captures the row when it applies the entry. Captures are no part of snapshots or of the state's hash,
 //! so the way features are computed can change without a level.
 
-use crate::ScoringState;
+use crate::{ScoringState, UnloggedRows};
 use features::{Aggregate, Asked, FeatureRows, FeatureView, Override, Payload, Source};
 use schema::{EntityKind, EventRef, Kind, effective_time_us};
 use serde::{Deserialize, Serialize};
@@ -27,11 +27,23 @@ pub struct Capture {
     pub entity: String,
     /// In the order of the view's request values.
     pub request: Vec<Option<f64>>,
+    /// Set if the row belongs in the log of served scores.
+    pub log: Option<LoggedAs>,
+}
+
+/// What a row of `served_score` says beside the captured row and its score.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LoggedAs {
+    pub model: String,
+    pub request_id: String,
+    pub at_us: i64,
 }
 
 #[derive(Debug)]
 pub struct CapturedRow {
     pub capture: Capture,
+    /// See [`keys_in`].
+    pub keys: Vec<(String, String)>,
     pub features: FeatureRows,
     /// Whether the registers or the events knew the entity.
     pub is_known: bool,
@@ -52,7 +64,8 @@ impl CapturedRow {
         let times = events.iter().map(|it| effective_time_us(it.event_time_us, now_us).0);
         let as_of_us = times.fold(now_us, i64::max);
         let (key, request) = (capture.entity.as_str(), capture.request.as_slice());
-        let asked = Asked { key, as_of_us, rows: &state.inputs(), request };
+        let keys = keys_in(view, events);
+        let asked = Asked { key, as_of_us, rows: &state.inputs(), request, keys: &keys };
         let mut features = FeatureRows::with_capacity(view.definitions().len());
         let (own, times_us): (Vec<_>, Vec<_>) = own_values(state, view, key, events).unzip();
         let is_known = state.features().read_overridden_into(view, &asked, &own, &mut features);
@@ -61,10 +74,10 @@ impl CapturedRow {
                 *known_us = time_us.min(as_of_us);
             }
         }
-        Some(Self { capture, features, is_known, log_index: state.applied(), as_of_us })
+        Some(Self { capture, keys, features, is_known, log_index: state.applied(), as_of_us })
     }
 
-    fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         let payloads = self.features.payloads.values().map(|payload| match payload {
             Payload::Text(text) => text.len(),
             Payload::Sequence(samples) => size_of_val(samples.as_slice()),
@@ -72,10 +85,21 @@ impl CapturedRow {
         let per_value = size_of::<f32>() + size_of::<features::Status>() + size_of::<i64>();
         OVERHEAD_BYTES
             + self.capture.entity.len()
+            + self.capture.log.as_ref().map_or(0, |it| it.model.len() + it.request_id.len())
+            + self.keys.iter().map(|(name, key)| name.len() + key.len()).sum::<usize>()
             + size_of_val(self.capture.request.as_slice())
             + self.features.values.len() * per_value
             + payloads.sum::<usize>()
     }
+}
+
+/// The keys of other entities that a view takes from the deciding events, each after its name.
+pub fn keys_in(view: &FeatureView, events: &[EventRef<'_>]) -> Vec<(String, String)> {
+    let found = |name: &str| {
+        let key = events.iter().find_map(|it| it.attribute(name).filter(|key| !key.is_empty()))?;
+        Some((name.to_owned(), key.to_owned()))
+    };
+    view.request_keys().into_iter().filter_map(found).collect()
 }
 
 /// The features that are the `last` of a declared kind, with the value and the time of the entity's own event. Another
@@ -86,7 +110,7 @@ fn own_values<'a>(
     entity: &'a str,
     events: &'a [EventRef<'a>],
 ) -> impl Iterator<Item = (Override, i64)> + 'a {
-    let is_own = move |event: &&EventRef<'_>| {
+    let is_own = move |event: &EventRef<'_>| {
         view.entity() == EntityKind::Device
             && event.device_id == entity
             && !event.has(schema::marks::CUMULATIVE)
@@ -98,8 +122,15 @@ fn own_values<'a>(
         else {
             return None;
         };
-        let event = events.iter().filter(is_own).rfind(|it| it.kind == kind.as_str())?;
-        let micros = schema::fixed::to_micros(event.value)?;
+        let kinds = state.features().kinds();
+        let (event, value) = events.iter().rev().find_map(|event| match &definition.selection {
+            Some(selection) if selection.record == event.kind => {
+                let values = schema::record::values(kinds.fields(kinds.find(event.kind)?)?, event);
+                selection.read(&values).filter(|it| it.0 == entity).map(|it| (event, it.1))
+            }
+            _ => (is_own(event) && event.kind == kind.as_str()).then_some((event, event.value)),
+        })?;
+        let micros = schema::fixed::to_micros(value)?;
         let value = Some(schema::fixed::from_micros(micros) as f32);
         let passes = filter.is_none_or(|it| it.matches(micros));
         passes.then_some((Override { feature, value, payload: None }, event.event_time_us))
@@ -112,6 +143,7 @@ pub struct Captures {
     rows: BTreeMap<u128, Arc<CapturedRow>>,
     oldest_first: VecDeque<u128>,
     bytes: usize,
+    pub unlogged: UnloggedRows,
 }
 
 impl Captures {
@@ -120,9 +152,10 @@ impl Captures {
     }
 
     pub fn insert(&mut self, row: CapturedRow) {
-        let id = row.capture.id;
+        let (id, row) = (row.capture.id, Arc::new(row));
         self.bytes += row.bytes();
-        match self.rows.insert(id, Arc::new(row)) {
+        self.unlogged.insert(&row);
+        match self.rows.insert(id, row) {
             Some(replaced) => self.bytes -= replaced.bytes(),
             None => self.oldest_first.push_back(id),
         }
@@ -132,19 +165,24 @@ impl Captures {
             self.bytes -= self.rows.remove(&oldest).map_or(0, |it| it.bytes());
         }
     }
+
+    /// Leaves nothing for retries. Unlogged rows stay, and are checked against erasures when they are logged.
+    pub fn forget(&mut self) {
+        *self = Self { unlogged: std::mem::take(&mut self.unlogged), ..Self::default() };
+    }
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    fn row(id: u128, samples: usize) -> CapturedRow {
-        let (model_version, view, entity) = Default::default();
+    pub(crate) fn row(id: u128, samples: usize) -> CapturedRow {
+        let (model_version, view, entity, request, keys) = Default::default();
         let capture =
-            Capture { id, model_version, view, view_version: 1, entity, request: Vec::new() };
+            Capture { id, model_version, view, view_version: 1, entity, request, log: None };
         let mut features = FeatureRows::default();
         features.push_value((0.0, Some(Payload::Sequence(vec![0.0; samples]))));
-        CapturedRow { capture, features, is_known: true, log_index: 1, as_of_us: 0 }
+        CapturedRow { capture, keys, features, is_known: true, log_index: 1, as_of_us: 0 }
     }
 
     #[test]

@@ -17,7 +17,9 @@ mod batch;
 mod captures;
 #[cfg(test)]
 mod garbage;
+mod labels;
 mod latest;
+pub mod messages;
 mod model_rows;
 mod models;
 mod newest_score;
@@ -27,21 +29,24 @@ mod scoring_state;
 mod served;
 mod touches;
 mod turns;
+mod unlogged;
 pub mod views;
 pub mod watched;
 
 pub use assignments::{Assignments, Purpose};
 pub use batch::{Basis, EntityScore, Finding, ScoreBatch};
-pub use captures::{Capture, CapturedRow, Captures};
+pub use captures::{Capture, CapturedRow, Captures, LoggedAs, keys_in};
+pub use labels::{Label, ModelLabel};
 pub use latest::LatestScores;
 pub use models::{Detector, ModelAction, ModelPush, ModelRecord, ModelReport, ModelStep};
 pub use newest_score::NewestScore;
 pub use score_features::FeatureInputs;
 pub use scoring_state::{Affected, Cursor, ScoringState};
-pub use served::ServedScore;
+pub use served::{ServedInputs, ServedScore};
 pub use touches::Touch;
 pub use turns::{ScoreAlert, ScoreRecord, Scores};
-pub use views::{KnownView, ViewRecord, Views};
+pub use unlogged::UnloggedRows;
+pub use views::{KnownView, PinnedView, Stage, ViewActivation, ViewRecord, Views};
 pub use watched::{WatchDelta, Watched};
 
 use imbl::OrdMap;

@@ -46,6 +46,8 @@ pub struct ModelPush {
     pub record: ModelRecord,
     /// What its manifest asks for before it is promoted.
     pub gates: Gates,
+    #[serde(skip)]
+    pub pinned_view: Option<crate::PinnedView>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,16 +93,13 @@ impl Scoring {
         push: ModelPush,
         changes: &mut Changes,
     ) -> Result<(), Refusal> {
-        self.check_cycle(&push.record)?;
+        self.check_cycle(&push)?;
         self.take_in(at, push, changes).map(drop).map_err(|error| refuse(&error))
     }
 
-    fn take_in(
-        &mut self,
-        at: At,
-        ModelPush { record, gates }: ModelPush,
-        changes: &mut Changes,
-    ) -> Result<bool, Error> {
+    fn take_in(&mut self, at: At, push: ModelPush, changes: &mut Changes) -> Result<bool, Error> {
+        let bound = self.views.for_push(&push).map(|view| view.version());
+        let ModelPush { record, gates, pinned_view } = push;
         let (name, version) = (record.name.clone(), record.version.clone());
         let push = Push {
             version: version.clone(),
@@ -113,11 +112,21 @@ impl Scoring {
         let by =
             By { actor: "", reason: "", forced: false, now_us: at.time_us, log_index: at.index };
         let reporters = self.reporters(&name, &version);
+        let old_tags = self.registry.version(&name, &version).map_or_default(|it| it.tags.clone());
         let is_new = self.registry.register(&name, push, &by)?;
         if is_new {
             let refused =
                 self.models.insert((name.clone(), version.clone()), Arc::new(record.clone()));
-            self.bind_view(&record, changes);
+            if let Some(bound) = bound {
+                self.bind_view(&record, bound, changes);
+            }
+            if let Some(pinned) = pinned_view.filter(|it| it.is_new) {
+                self.views.wait_for_model(&record.view, pinned.version);
+            }
+            // They described the refused package that had this version.
+            for key in old_tags.keys() {
+                crate::labels::write("model_tag", &[&name, &version, key], "", changes);
+            }
             if refused.is_some() {
                 self.write_views(changes);
                 self.write_validations(&name, &version, reporters, changes);
@@ -201,6 +210,9 @@ impl Scoring {
         };
         self.write_changes(at, name, before, changes);
         self.release_purposes(at, name, actor, changes);
+        if outcome.is_ok() && *action == ModelAction::Activate {
+            self.activate_packaged_view(at, step, changes);
+        }
         outcome.map_err(|error| refuse(&error))
     }
 
@@ -248,9 +260,12 @@ fn hearth(at: At) -> By<'static> {
 fn refuse(error: &Error) -> Refusal {
     let said = error.to_string();
     match error {
-        Error::NotFound(_) | Error::UnknownVersion(_) => Refusal::NotFound(said),
-        Error::Illegal(_) => Refusal::Precondition(said),
-        Error::Limit(_) => Refusal::Exhausted(said),
-        _ => Refusal::Invalid(said),
+        Error::NotFound(_) | Error::UnknownVersion(_) => Refusal::not_found(said),
+        Error::Illegal(_) => Refusal::precondition(said),
+        Error::Gate(cause) => {
+            Refusal::precondition(crate::messages::model_gate_closed(cause, "let it run in shadow"))
+        }
+        Error::Limit(_) => Refusal::exhausted(said),
+        _ => Refusal::invalid(said),
     }
 }

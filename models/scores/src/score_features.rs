@@ -1,6 +1,6 @@
 //! Scores as the features of other models: where views read them, and which references are refused.
 
-use crate::{ModelRecord, Scores, Scoring};
+use crate::{ModelPush, ModelRecord, Scores, Scoring};
 use features::FeatureView;
 use schema::{Cells, EntityKind, Key, Refusal, RowQuery, RowSource};
 use std::collections::BTreeSet;
@@ -60,7 +60,7 @@ impl Scoring {
                 (&score.model, score.scored_kind(view.entity()).unwrap_or(view.entity()));
             let entity = if score.via.is_some() { kind.as_str() } else { view.entity_name() };
             if !self.live_views(model).any(|it| it.entity_name() == entity) {
-                return Err(Refusal::Invalid(format!(
+                return Err(Refusal::invalid(format!(
                     "no model {model:.64} scores the entity {entity}: push it first, or lead to its entity with `via`"
                 )));
             }
@@ -69,16 +69,14 @@ impl Scoring {
     }
 
     /// Refuses a version whose score would depend on itself, whichever versions of other models are activated.
-    pub(crate) fn check_cycle(&self, record: &ModelRecord) -> Result<(), Refusal> {
-        let Some(view) = self.views.fitting(&record.view, &record.entity, &record.features) else {
-            return Ok(());
-        };
+    pub(crate) fn check_cycle(&self, push: &ModelPush) -> Result<(), Refusal> {
+        let (record, Some(view)) = (&push.record, self.views.for_push(push)) else { return Ok(()) };
         let (mut open, mut seen) = (vec![(record.name.clone(), &**view)], BTreeSet::new());
         while let Some((path, view)) = open.pop() {
             for model in view.scores().map(|it| &it.model).filter(|it| seen.insert(*it)) {
                 let path = format!("{path} reads {model}");
                 if *model == record.name {
-                    return Err(Refusal::Invalid(format!("the scores would form a cycle: {path}")));
+                    return Err(Refusal::invalid(format!("the scores would form a cycle: {path}")));
                 }
                 open.extend(self.live_views(model).map(|view| (path.clone(), view)));
             }

@@ -1,6 +1,6 @@
 //! Which entities received a reading in the last entry. The leader's scorer follows this; it is not replicated.
 
-use schema::{EntityKind, Kind};
+use schema::EntityKind;
 
 /// One reading, as it reached one entity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -8,7 +8,8 @@ pub struct Touch {
     pub entity: EntityKind,
     /// The entity's slot in the feature store.
     pub slot: u32,
-    pub kind: Kind,
+    /// The [`schema::Kind::code`], with which a touch takes 16 bytes.
+    pub kind_code: u16,
     /// The time from which the reading counts. It can be ahead of the log's clock.
     pub at_us: i64,
     /// False for replayed events and for events too old to page anybody.

@@ -18,6 +18,8 @@ const TEXTS_MAX: usize = 32;
 const NAMED_MAX: usize = 4;
 const SHOWN_CHARS: usize = 40;
 
+const VECTORS_PER_RUN: usize = 64;
+
 impl Loaded {
     /// Runs the model's own file. An error about the data names their place.
     pub fn infer(&self, inputs: &[Tensor], wanted: &[String]) -> Result<Vec<Tensor>, ServingError> {
@@ -36,11 +38,43 @@ impl Loaded {
             admitted => Some(admitted?),
         };
         let batch = Batch::of(rows, count);
-        self.model().score_batch(batch).map_err(|error| match self.inputs_of(batch) {
+        self.model().score_batch(batch).map_err(|error| self.blame_rows(error, batch))
+    }
+
+    /// The same for a model that gives a vector.
+    pub fn vector_rows(
+        &self,
+        rows: &FeatureRows,
+        count: usize,
+    ) -> Result<Vec<Vec<f32>>, ServingError> {
+        let mut vectors = Vec::with_capacity(count);
+        for from in (0..count).step_by(VECTORS_PER_RUN) {
+            let batch = Batch::of(rows, count).slice(from..from + VECTORS_PER_RUN);
+            let inputs = self.inputs_of(batch)?;
+            let _memory = self.admit_inputs(&inputs)?;
+            let outputs = self.model().infer(&inputs, &[]);
+            vectors
+                .extend(self.vectors_of(&outputs.map_err(|error| self.blame_rows(error, batch))?));
+        }
+        Ok(vectors)
+    }
+
+    /// The vector of each row among the model's outputs; none unless it gives a vector.
+    pub fn vectors_of(&self, outputs: &[Tensor]) -> Vec<Vec<f32>> {
+        match (outputs.first().map(|it| &it.data), self.vector_length()) {
+            (Some(Data::Fp32(all)), Some(length)) => {
+                all.chunks(length).map(<[f32]>::to_vec).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn blame_rows(&self, error: Error, batch: Batch<'_>) -> ServingError {
+        match self.inputs_of(batch) {
             // The message would quote a text of the registers, which the caller may have no right to read.
             Ok(inputs) if !self.has_payloads() => blame(self.model().as_ref(), error, &inputs),
             _ => error.into(),
-        })
+        }
     }
 }
 

@@ -25,6 +25,9 @@ pub enum ServingError {
     NotFor { model: String, entity: String, why: String },
     #[error(transparent)]
     Refused(#[from] Refused),
+    /// The call would be missing from a complete log.
+    #[error("the log of served scores is complete, and cannot be written now: try again later")]
+    LogBehind,
     #[error("{0}")]
     Invalid(String),
     #[error("{0}")]

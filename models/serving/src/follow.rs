@@ -43,7 +43,7 @@ struct Work {
 
 /// Loads every version that the registry may let answer, and unloads the rest.
 pub(crate) async fn follow_registry(serving: Arc<Serving>) {
-    let mut applied = serving.host.watch_applied();
+    let mut registry = serving.host.watch_registry();
     let mut busy: BTreeSet<Key> = BTreeSet::new();
     let mut tasks = JoinSet::new();
     let mut seen = None;
@@ -76,7 +76,7 @@ pub(crate) async fn follow_registry(serving: Arc<Serving>) {
                 seen = None;
             }
             () = serving.models.load_failed.notified() => seen = None,
-            changed = applied.changed() => if changed.is_err() { return },
+            changed = registry.changed() => if changed.is_err() { return },
         }
     }
 }

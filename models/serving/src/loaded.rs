@@ -168,22 +168,55 @@ impl Loaded {
         })
     }
 
-    /// Refuses a call that lacks a request value without a default.
-    pub fn require_request(&self, sent: &[Option<f64>]) -> Result<(), ServingError> {
-        let Some(name) = self.lacking_request(sent) else { return Ok(()) };
+    /// Refuses a call that lacks a request value without a default, or the key of another entity.
+    pub fn require_request(
+        &self,
+        sent: &[Option<f64>],
+        keys: &[(String, String)],
+    ) -> Result<(), ServingError> {
+        if let Some(name) = self.lacking_key(keys) {
+            return Err(ServingError::Invalid(format!(
+                "view {} reads another entity by the key `{name}`: send it along",
+                self.require_view()?.name()
+            )));
+        }
+        let Some(name) = self.lacking_value(sent) else { return Ok(()) };
         Err(ServingError::Invalid(format!(
             "view {} needs request value `{name}`, which has no default: send it along",
             self.require_view()?.name()
         )))
     }
 
-    /// The first request value that has no default and is not among `sent`. A version that lacks one when nothing
+    /// The first request value that has no default and is not among `sent`, or else the first key. A version that lacks one when nothing
     /// is sent answers only calls: the stream and backtests would have to invent it.
     pub fn lacking_request(&self, sent: &[Option<f64>]) -> Option<&str> {
+        self.lacking_value(sent).or_else(|| self.lacking_key(&[]))
+    }
+
+    fn lacking_key(&self, keys: &[(String, String)]) -> Option<&str> {
+        let is_sent = |name: &str| keys.iter().any(|it| it.0 == name && !it.1.is_empty());
+        self.view.as_ref()?.request_keys().into_iter().find(|name| !is_sent(name))
+    }
+
+    fn lacking_value(&self, sent: &[Option<f64>]) -> Option<&str> {
         let mut values = self.view.as_ref()?.request().iter().enumerate();
         let is_sent = |at: usize| sent.get(at).is_some_and(Option::is_some);
         let (_, lacking) = values.find(|(at, value)| value.default.is_none() && !is_sent(*at))?;
         Some(&lacking.name)
+    }
+
+    /// The numbers in each of its vectors; `None` unless it gives vectors and can run.
+    pub fn vector_length(&self) -> Option<usize> {
+        let output = self.manifest().gives_vector().then(|| self.model().outputs().first())??;
+        usize::try_from(*output.shape.get(1)?).ok()
+    }
+
+    /// Why a version with a view does not run on the stream, as the predicate of a sentence.
+    pub fn why_only_calls(&self) -> Option<String> {
+        if self.manifest().gives_vector() {
+            return Some("gives a vector".to_owned());
+        }
+        self.lacking_request(&[]).map(|name| format!("needs request value `{name}`"))
     }
 
     /// What turned the score into a band.

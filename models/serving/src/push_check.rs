@@ -66,11 +66,23 @@ pub fn of_view(
     let Some(view) = view else { return Ok(Vec::new()) };
     let manifest = package.manifest();
     let needed = view.request().iter().find(|value| value.default.is_none());
+    let needed = needed.map(|it| it.name.as_str()).or_else(|| view.request_keys().pop());
     if let Some(value) = needed.filter(|_| manifest.alert.is_some()) {
         return Err(ServingError::Invalid(format!(
-            "the alert could never open a case: the model needs request value `{}`, so it answers only calls; \
-             leave the alert out, or give the value a default",
-            value.name
+            "the alert could never open a case: the model needs request value `{value}`, so it answers only calls; \
+             leave the alert out, or give the value a default"
+        )));
+    }
+    // Any other path to a person begins at a row that is erased with them.
+    let reads_wearer =
+        |at: &usize| view.source_columns(*at).contains(&("device", schema::civil::WEARER));
+    if manifest.log.is_some()
+        && let Some(at) = (0..view.definitions().len()).find(reads_wearer)
+    {
+        return Err(ServingError::Invalid(format!(
+            "feature {} reads a device's wearer, whose erasure could miss the device's logged rows: score the \
+             resident, or leave [log] out",
+            view.definitions()[at].name
         )));
     }
     let warning = manifest
@@ -140,10 +152,12 @@ fn of_defaults(serving: &Serving, loaded: &Loaded) -> Vec<String> {
     let Some(view) = loaded.view() else { return Vec::new() };
     let mut notes = Vec::new();
     let expiring = loaded.rules().replaced_when_old(view);
-    notes.extend(of_nan_defaults(loaded, view));
-    notes.extend(loaded.lacking_request(&[]).map(|name| {
-        format!("it needs request value `{name}`, so it answers only calls and scores no events")
-    }));
+    notes.extend(of_nan_defaults(loaded, view).filter(|_| !loaded.manifest().gives_vector()));
+    notes.extend(
+        loaded
+            .why_only_calls()
+            .map(|why| format!("it {why}, so it answers only calls and scores no events")),
+    );
     if !expiring.is_empty() {
         notes.push(format!(
             "the default replaces a measured value of {} once it is stale (ttl_us, max_age_s); to keep \
@@ -222,7 +236,7 @@ fn of_score(loaded: &Loaded, golden: Option<&Golden>) -> Option<String> {
     if !model.has_score() {
         let outputs = model.outputs();
         // Of text columns, for which there are no rows to try.
-        if outputs.iter().any(|output| output.name == "score") {
+        if outputs.iter().any(|output| output.name == "score") || loaded.manifest().gives_vector() {
             return None;
         }
         let outputs: Vec<String> = outputs.iter().map(ToString::to_string).collect();

@@ -29,12 +29,15 @@ impl Models {
             // A call that names the active version is compared with the shadow too.
             let stable = self.resolve(state, name, version)?;
             let route = state.scoring().registry.route(name).ok();
-            let shadow = route.filter(|it| it.active.version == version).and_then(|it| it.shadow);
+            let shadow =
+                route.filter(|it| it.active.version == stable.version()).and_then(|it| it.shadow);
             return Ok(Routed { stable, canary: None, shadow: shadow.and_then(loaded) });
         }
         let route = state.scoring().registry.route(name)?;
         let stable = self.find(name, &route.active.version)?;
-        let canary = route.canary.map(|known| (known.share, self.find(name, &known.version)));
+        // One may be left from a version that gave scores.
+        let canary = route.canary.filter(|_| !stable.manifest().gives_vector());
+        let canary = canary.map(|known| (known.share, self.find(name, &known.version)));
         Ok(Routed { stable, canary, shadow: route.shadow.and_then(loaded) })
     }
 }

@@ -12,11 +12,21 @@ use std::sync::Arc;
 pub struct Given {
     /// In the order of [`FeatureView::request`]; empty if nothing was sent.
     pub request: Vec<Option<f64>>,
+    /// The keys of other entities, each after its name.
+    pub keys: Vec<(String, String)>,
     pub overrides: Vec<Override>,
     /// The key may be an identifier of the caller's own, because the caller supplies the features.
     pub is_key_optional: bool,
     /// The entity's row at an earlier moment, which is scored instead of the present one.
     pub captured: Option<Arc<CapturedRow>>,
+}
+
+impl Given {
+    /// A captured row, with what its call had sent.
+    pub fn of_capture(row: &Arc<CapturedRow>) -> Self {
+        let (request, keys) = (row.capture.request.clone(), row.keys.clone());
+        Self { request, keys, captured: Some(Arc::clone(row)), ..Self::default() }
+    }
 }
 
 /// Rows as a model reads them, with what is known about them.
@@ -83,10 +93,10 @@ impl Models {
         &self,
         state: &dyn ScoringState,
         loaded: &Loaded,
-        (entity, request): (&str, &[Option<f64>]),
+        entity: &str,
+        given: Given,
     ) -> Result<Row, ServingError> {
         let view = loaded.require_view()?;
-        let given = Given { request: request.to_vec(), ..Given::default() };
         let mut rows = self.read_rows(state, loaded, Some(&[entity]), &[Ok(given)])?;
         rows.refused.remove(&0).map_or_else(|| Ok(rows.to_row(view, 0, entity)), Err)
     }
@@ -117,13 +127,13 @@ impl Rows {
         state: &dyn ScoringState,
         loaded: &Loaded,
         key: Option<&str>,
-        Given { request, overrides, is_key_optional, captured }: &Given,
+        Given { request, keys, overrides, is_key_optional, captured }: &Given,
     ) -> Result<bool, ServingError> {
         let view = loaded.require_view()?;
         let (entity, from) = (key.unwrap_or_default(), self.features.values.len());
         check_unrestricted(state, loaded, entity)?;
         let (store, rows) = (state.features(), &state.inputs());
-        let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
+        let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request, keys };
         let may_stand_alone = key.is_none() || (*is_key_optional && !overrides.is_empty());
         let mut is_entity = false;
         if let Some(row) = captured {
@@ -145,7 +155,7 @@ impl Rows {
         });
         let is_given = |at| overrides.iter().any(|it| it.feature == at);
         if is_entity && !(0..self.width).all(is_given) {
-            loaded.require_request(request)?;
+            loaded.require_request(request, keys)?;
         }
         if !added? {
             let (kind, entity) = (view.entity_name().to_owned(), entity.to_owned());
@@ -177,7 +187,7 @@ impl Rows {
     ) -> Result<bool, ServingError> {
         let view = loaded.require_view()?;
         let rows = &state.inputs();
-        let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request };
+        let asked = Asked { key: entity, as_of_us: state.clock_us(), rows, request, keys: &[] };
         self.add_with(state, loaded, entity, |read| match end_us {
             Some(end_us) => state.features().read_window_into(view, &asked, end_us, read),
             None => state.features().read_asked_into(view, &asked, read),

@@ -47,7 +47,9 @@ pub const UNMEASURED: &str = Status::Default.as_str();
 #[derive(Clone, Debug)]
 pub struct Scored {
     pub row: Row,
+    /// NaN if the model gives a vector instead.
     pub score: f64,
+    pub vector: Vec<f32>,
     pub band: String,
     pub coverage: Option<f64>,
     pub base: f64,
@@ -66,6 +68,7 @@ impl Scored {
         let grade = loaded.grade(score, &row.vector.values, &row.vector.statuses);
         Self {
             score,
+            vector: Vec::new(),
             band: grade.band.to_owned(),
             coverage: grade.coverage,
             base: 0.0,

@@ -1,6 +1,5 @@
 //! Values that come with a call, for the expressions of a view.
 
-use crate::{Given, ServingError};
 use features::FeatureView;
 
 /// A row for each entity of the call, or one for all of them, in the order of [`FeatureView::request`].
@@ -51,27 +50,6 @@ impl Sent {
     /// The values of one entity; none where nothing was sent.
     pub fn row(&self, at: usize) -> &[Option<f64>] {
         self.values.get(at * self.width..(at + 1) * self.width).unwrap_or(&[])
-    }
-
-    /// The request values of some rows. A row that was refused has none.
-    pub fn of_rows(view: &FeatureView, rows: &[Result<Given, ServingError>]) -> Self {
-        let width = view.request().len();
-        let cells = rows.iter().flat_map(|row| {
-            (0..width).map(move |at| row.as_ref().ok()?.request.get(at).copied().flatten())
-        });
-        Self { width, values: cells.collect() }
-    }
-
-    /// The values of these entities as another view takes them, by their names; what it does not know is
-    /// left out.
-    pub(crate) fn translated(&self, rows: &[usize], from: &FeatureView, to: &FeatureView) -> Self {
-        let place = |name: &str| from.request().iter().position(|value| value.name == name);
-        let places: Vec<_> = to.request().iter().map(|value| place(&value.name)).collect();
-        let cells = rows.iter().flat_map(|row| {
-            let row = self.row(*row);
-            places.iter().map(move |place| row.get((*place)?).copied().flatten())
-        });
-        Self { width: places.len(), values: cells.collect() }
     }
 }
 

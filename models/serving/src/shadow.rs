@@ -4,7 +4,7 @@
 //! The queue is short and never waited for: what does not fit is dropped and counted.
 
 use crate::Serving;
-use crate::{Loaded, Models, Routed, Sent, ServingError};
+use crate::{Given, Loaded, Models, Routed, ServingError};
 use features::FeatureRows;
 use models::{Batch, Compared, NANO, Tensor};
 use parking_lot::Mutex;
@@ -46,7 +46,7 @@ struct Answered {
 pub enum Asked {
     /// Rows of features, whose they are where that is known, and what came with the call where the
     /// version in shadow has another view.
-    Rows { values: FeatureRows, entities: Vec<String>, sent: Sent },
+    Rows { values: FeatureRows, entities: Vec<String>, given: Vec<Given> },
     /// The inputs of the file itself.
     Inputs(Vec<Tensor>),
 }
@@ -58,8 +58,8 @@ pub struct Beside<'a> {
     pub answered: &'a Arc<Loaded>,
     pub rows: Batch<'a>,
     pub scores: &'a [f32],
-    /// What came with the call, as the view of the version that answered takes it.
-    pub sent: &'a Sent,
+    /// What came with each row of a call, as the view of the version that answered takes it.
+    pub given: &'a [Result<Given, ServingError>],
     pub took: Duration,
 }
 
@@ -70,28 +70,29 @@ impl Models {
             return;
         }
         let (mut values, mut own, mut scores) = (FeatureRows::default(), Vec::new(), Vec::new());
-        let mut places = Vec::new();
+        let mut given = Vec::new();
         let mut shadow = None;
         let rows = beside.rows.rows().zip(beside.scores);
         for (place, (entity, (row, score))) in entities.zip(rows).enumerate() {
             // An entity that nobody knows has no score.
             let found = beside.routed.shadow_of(entity.as_bytes(), beside.answered);
             let Some(found) = found.filter(|_| !score.is_nan()) else { continue };
-            if is_same_view(found, beside.answered) && !found.rules().applies(row.values()) {
+            // The stream has no request values and no keys.
+            let waits_for_calls = beside.given.is_empty() && found.lacking_request(&[]).is_some();
+            if waits_for_calls
+                || (is_same_view(found, beside.answered) && !found.rules().applies(row.values()))
+            {
                 continue;
             }
             shadow = Some(found);
             row.copy_into(&mut values);
             own.push(entity.to_owned());
-            places.push(place);
+            let sent = beside.given.get(place).and_then(|it| it.as_ref().ok());
+            given.push(sent.map_or_default(|it| translated(it, beside.answered, found)));
             scores.push(*score);
         }
         if let Some(shadow) = shadow {
-            let sent = match (beside.answered.view(), shadow.view()) {
-                (Some(from), Some(to)) => beside.sent.translated(&places, from, to),
-                _ => Sent::default(),
-            };
-            self.offer(beside, shadow, (Asked::Rows { values, entities: own, sent }, scores));
+            self.offer(beside, shadow, (Asked::Rows { values, entities: own, given }, scores));
         }
     }
 
@@ -183,6 +184,17 @@ impl Shadows {
     }
 }
 
+/// The keys and request values of a row as another version takes them, by their names.
+fn translated(given: &Given, from: &Loaded, to: &Loaded) -> Given {
+    let value = |name: &str| {
+        let at = from.view()?.request().iter().position(|it| it.name == name)?;
+        *given.request.get(at)?
+    };
+    let wanted = to.view().into_iter().flat_map(|view| view.request());
+    let request = wanted.map(|it| value(&it.name)).collect();
+    Given { request, keys: given.keys.clone(), ..Given::default() }
+}
+
 fn is_same_view(one: &Loaded, other: &Loaded) -> bool {
     one.view().map(|view| view.fingerprint()) == other.view().map(|view| view.fingerprint())
 }
@@ -250,7 +262,7 @@ fn compare(serving: &Serving, answered: &Answered) -> Compared {
 fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError> {
     let Answered { shadow, active, asked, scores, .. } = answered;
     drop(shadow.admit_rows(scores.len())?);
-    let (values, entities, sent) = match asked {
+    let (values, entities, given) = match asked {
         Asked::Inputs(inputs) => {
             let wanted = ["score".to_owned()];
             let inputs = shadow.binding().assemble(shadow.signature(), inputs)?;
@@ -262,7 +274,7 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
                 _ => Err(ServingError::Failed("the shadow gave no score".to_owned())),
             };
         }
-        Asked::Rows { values, entities, sent } => (values, entities, sent),
+        Asked::Rows { values, entities, given } => (values, entities, given),
     };
     if is_same_view(shadow, active) {
         let own = shadow.model().score_batch(Batch::of(values, scores.len()))?;
@@ -271,9 +283,8 @@ fn run(serving: &Serving, answered: &Answered) -> Result<Vec<f32>, ServingError>
     }
     // Another view: its own rows, as they are by now.
     let mut own = FeatureRows::default();
-    for (at, entity) in entities.iter().enumerate() {
-        let asked = (entity.as_str(), sent.row(at));
-        let row = serving.models.read_row(&*serving.host.state(), shadow, asked)?;
+    for (entity, given) in entities.iter().zip(given) {
+        let row = serving.models.read_row(&*serving.host.state(), shadow, entity, given.clone())?;
         Batch::of_vector(&row.vector).copy_into(&mut own);
     }
     let scores = shadow.model().score_batch(Batch::of(&own, entities.len()))?;

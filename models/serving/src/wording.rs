@@ -3,11 +3,11 @@
 //! A manifest gives one label for a feature, often a statement such as "lives alone". The view says whether
 //! the number is a flag, a code, an amount or a length, and that decides what the label may claim.
 
-use features::{Aggregate, Expression, FeatureView, Operation, Source, Step, Transform};
+use features::{Aggregate, Decay, Expression, FeatureView, Operation, Source, Step, Transform};
 use models::Manifest;
-use schema::dictionary;
 use schema::dictionary::{Code, Described};
 use schema::table::{Column, ColumnType};
+use schema::{Text, dictionary};
 use std::collections::BTreeMap;
 
 /// A reason in both languages.
@@ -19,10 +19,19 @@ pub struct Phrase {
     pub is_complete: bool,
 }
 
+schema::messages! {
+    model_phrase(chinese, english): "{chinese} / {english}", zh: "{chinese}", screen: "{english}";
+}
+
 impl Phrase {
     /// Chinese first, for a reader whose language is unknown.
     pub fn bilingual(&self) -> String {
         if self.zh == self.en { self.en.clone() } else { format!("{} / {}", self.zh, self.en) }
+    }
+
+    /// The same as a message, of which a screen shows one language.
+    pub fn text(&self) -> Text {
+        if self.zh == self.en { Text::from(&self.en) } else { model_phrase(&self.zh, &self.en) }
     }
 
     /// Appends the number, unless the words are complete.
@@ -111,6 +120,7 @@ impl Wording {
         use Aggregate::{Count, Episodes, Incidents, Last, LastMax, LastMin, Max, Min, Sum};
         match source {
             Source::Sequence(_) => Scale::Length,
+            Source::Joined(joined) => self.of_source(&joined.feature.source),
             Source::Expression(expression) => self.of_expression(expression),
             Source::Column { path, transform } => {
                 path.steps().last().map_or(Scale::Measurement, |step| {
@@ -118,6 +128,9 @@ impl Wording {
                 })
             }
             Source::Window { aggregate: Count | Sum | Episodes | Incidents, .. }
+            | Source::Window {
+                aggregate: Aggregate::Decayed(Decay::Sum | Decay::Count, _), ..
+            }
             | Source::Rows { aggregate: Count | Sum, .. } => Scale::Amount,
             Source::Rows { of, aggregate: Last | Min | Max, .. } => {
                 of_column(of.table().name, of.column(), &Transform::Number)
@@ -158,7 +171,7 @@ fn stated(label: (&str, &str), zh: &str, en: &str) -> Phrase {
 fn of_column(table: &str, column: &Column, transform: &Transform) -> Scale {
     let coded = dictionary::column(table, column.name).filter(|it| !it.codes.is_empty());
     match (transform, column.kind, coded) {
-        (Transform::Text, ..) => Scale::Length,
+        (Transform::Text | Transform::Vector(_), ..) => Scale::Length,
         (Transform::Equals(word), _, Some(coded)) if !coded.open => {
             let own = dictionary::code_of(table, column.name, word).ok().flatten();
             let is_other = |it: &&Code| !it.value.is_empty() && Some(it.value.as_str()) != own;
@@ -217,6 +230,18 @@ mod tests {
         let wording = Wording::of(&FeatureView::parse(&read("view.toml")).unwrap());
         let manifest = Manifest::parse(&read("manifest.toml")).unwrap();
         wording.phrase(&manifest, feature, value).with_number(value).bilingual()
+    }
+
+    #[test]
+    fn a_decayed_sum_of_0_is_none_and_a_mean_of_0_is_a_value() {
+        let manifest = Manifest::bare("m", "1", models::Format::Onnx).unwrap();
+        for (aggregate, want) in [("decayed_sum_1d", "a: none"), ("decayed_mean_1d", "a")] {
+            let text = format!(
+                "name = 'v'\nentity = 'dwelling'\nversion = 1\nfeature = [{{ name = 'a', kind = 'gas', aggregate = '{aggregate}' }}]"
+            );
+            let wording = Wording::of(&FeatureView::parse(&text).unwrap());
+            assert_eq!(wording.phrase(&manifest, "a", 0.0).en, want);
+        }
     }
 
     #[test]

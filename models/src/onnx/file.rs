@@ -12,6 +12,7 @@ use super::own::Own;
 use super::shapes::served;
 use super::tokenizer::TextEncoder;
 use super::value::{from_value, one_line, specs_of, to_value};
+use super::vector::VectorOutput;
 use crate::feed::Feed;
 use crate::graph::{self, Prepared};
 use crate::score;
@@ -49,6 +50,7 @@ pub struct OnnxModel {
     /// Whether the file says what becomes of a missing value.
     says_gaps: bool,
     encoder: Option<TextEncoder>,
+    vector: Option<VectorOutput>,
     /// Names the model while the runtime has it.
     pub(crate) runs: Frequent,
 }
@@ -97,6 +99,7 @@ impl OnnxModel {
         let inputs = specs_of(session.inputs(), "input")?;
         let mut outputs = specs_of(session.outputs(), "output")?;
         let (mut inputs, fixed_rows) = served(inputs, &outputs, &shapeless);
+        let vector = VectorOutput::choose(layout, &mut outputs)?;
         let encoder =
             layout.tokenizer.as_ref().map(|json| TextEncoder::new(json, &mut inputs, &mut outputs));
         let encoder = encoder.transpose()?;
@@ -122,15 +125,10 @@ impl OnnxModel {
             needs_batch: false,
             says_gaps: !unsaid_gaps,
             encoder,
+            vector,
             runs: Frequent::default(),
         };
-        model.learn_output_shapes()?;
-        for at in model.encoder.iter().flat_map(|it| &it.token_outputs) {
-            if let Some(tokens) = model.outputs[*at].shape.get_mut(1) {
-                *tokens = -1;
-            }
-        }
-        model.choose_score(layout)?;
+        model.settle_outputs(layout)?;
         if runtime.own_evaluator && model.encoder.is_none() {
             model.own = model.find_own(&bytes, golden.values());
         }
@@ -156,6 +154,25 @@ impl OnnxModel {
             model.own.is_none() && model.differs_alone(golden.values())
         };
         Ok(model)
+    }
+
+    /// Finds the shapes of the outputs, and which of them is the score.
+    fn settle_outputs(&mut self, layout: &Layout) -> Result<(), Error> {
+        // Padding can change the last bits of a score, and recorded decisions must replay with the same.
+        if let Some(encoder) = self.encoder.as_mut().filter(|_| self.vector.is_some()) {
+            encoder.skip_needless_padding();
+        }
+        self.learn_output_shapes()?;
+        for at in self.encoder.iter().flat_map(|it| &it.token_outputs) {
+            if let Some(tokens) = self.outputs[*at].shape.get_mut(1) {
+                *tokens = -1;
+            }
+        }
+        if self.vector.is_some() {
+            VectorOutput::check_length(&self.outputs)
+        } else {
+            self.choose_score(layout)
+        }
     }
 
     fn warm_up(&mut self) -> Result<(), Error> {
@@ -241,7 +258,12 @@ impl OnnxModel {
         let (_named, mut worker) = (self.runs.begin(), self.worker());
         let answers =
             worker.session.run(values.as_slice()).map_err(|error| Error::Run(one_line(&error)))?;
-        answers.iter().map(|(name, value)| from_value(name, &value)).collect()
+        let answers = answers.iter().map(|(name, value)| from_value(name, &value));
+        let answers: Vec<Tensor> = answers.collect::<Result<_, _>>()?;
+        match self.vector {
+            Some(vector) => Ok(vec![vector.of(inputs, &answers)?]),
+            None => Ok(answers),
+        }
     }
 }
 

@@ -13,8 +13,10 @@ mod scoring;
 mod shapes;
 mod tokenizer;
 mod value;
+mod vector;
 
 pub use file::OnnxModel;
 pub(crate) use file::RUN_ROWS;
 pub use meaning::check_score_meaning;
 pub use runtime::Runtime;
+pub use vector::VECTOR;

@@ -7,7 +7,7 @@ use crate::{Data, Datatype, Error, Tensor, TensorSpec};
 
 const TEXT: &str = "text";
 const IDS: &str = "input_ids";
-const MASK: &str = "attention_mask";
+pub(super) const MASK: &str = "attention_mask";
 const TYPES: &str = "token_type_ids";
 const LOGITS: &str = "logits";
 const PROBABILITIES: &str = "probabilities";
@@ -69,6 +69,16 @@ impl TextEncoder {
         let token_outputs =
             (0..outputs.len()).filter(|at| matches!(outputs[*at].shape[..], [_, -1, _])).collect();
         Ok(Self { tokenizer, truncation, padding, inputs: own, logits, token_outputs })
+    }
+
+    /// Stops padding if the model takes any number of tokens and a mask, so that padding would only cost time.
+    pub(super) fn skip_needless_padding(&mut self) {
+        let has = |name: &str| {
+            self.inputs.iter().any(|it| it.name == name && it.shape.get(1) == Some(&-1))
+        };
+        if has(IDS) && has(MASK) {
+            self.padding = None;
+        }
     }
 
     /// Whether the caller has sent tokens instead of a text.

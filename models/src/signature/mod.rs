@@ -79,8 +79,7 @@ impl Signature {
             return Err(invalid(format!("it may have {SIGNATURE_BYTES_MAX} bytes")));
         }
         let text = std::str::from_utf8(bytes).map_err(|_| invalid("it is not UTF-8"))?;
-        let signature: Self =
-            toml::from_str(text).map_err(|error| invalid(crate::manifest::locate(text, &error)))?;
+        let signature: Self = schema::text::from_toml(text).map_err(invalid)?;
         let mut names = BTreeSet::new();
         for Column { name, kind, categories, unseen, .. } in &signature.columns {
             if name.is_empty() == signature.has_names()

@@ -147,6 +147,14 @@ impl Forest {
         self.outputs
     }
 
+    pub(crate) fn splits_on(&self, column: usize) -> bool {
+        (0..self.trees()).map(|at| self.tree(at)).any(|tree| {
+            (Branches::ROOT..tree.len()).any(
+                |at| matches!(tree.kind(at), Kind::Branch { feature, .. } if feature == column),
+            )
+        })
+    }
+
     pub fn width(&self) -> usize {
         self.width
     }

@@ -2,6 +2,7 @@
 
 use heck::ToSnakeCase as _;
 use prost::Message as _;
+use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, FileDescriptorSet};
 use std::collections::BTreeMap;
 use tonic_prost_build::manual;
@@ -21,7 +22,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let set = protox::compile(files, ["."])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("descriptor.bin"), set.encode_to_vec())?;
-    std::fs::write(out.join("outputs.rs"), outputs(&set))?;
+    std::fs::write(out.join("outputs.rs"), outputs(&set, &std::fs::read_to_string(files[0])?))?;
     std::fs::write(out.join("calls.rs"), calls(&set))?;
     tonic_prost_build::configure().compile_fds(set)?;
     manual::Builder::new().build_client(false).compile(&[sent_events()]);
@@ -65,8 +66,16 @@ fn calls(set: &FileDescriptorSet) -> String {
     code.concat()
 }
 
+/// The fields that `//@ localized` names above a message.
+fn localized<'a>(protocol: &'a str, message: &str) -> Vec<&'a str> {
+    let above = protocol.split_once(&format!("\nmessage {message} {{")).map_or("", |it| it.0);
+    let comments = above.lines().rev().take_while(|line| line.starts_with("//"));
+    let declared = comments.filter_map(|line| line.strip_prefix("//@ localized = "));
+    declared.flat_map(|fields| fields.trim_matches('"').split(' ')).collect()
+}
+
 /// One line for `src/reflect.rs` for each message that a call returns, with the messages inside it.
-fn outputs(set: &FileDescriptorSet) -> String {
+fn outputs(set: &FileDescriptorSet, protocol: &str) -> String {
     let mut unvisited: BTreeMap<String, (&str, &DescriptorProto)> = BTreeMap::new();
     let mut wanted = Vec::new();
     for file in &set.file {
@@ -89,7 +98,12 @@ fn outputs(set: &FileDescriptorSet) -> String {
         let pairs: Vec<_> = names.iter().map(|name| format!(", {name:?} r#{name}")).collect();
         let path = full_name.replace(".v1.", ".").replace('.', "::");
         let name = full_name[1..].trim_start_matches("hearth.v1.");
-        code.push(format!("output!(crate{path}, {name:?}{});\n", pairs.concat()));
+        let nested = fields.iter().filter(|it| it.r#type() == Type::Message);
+        let mut rendered = localized(protocol, name);
+        rendered.extend(nested.filter_map(|it| it.name.as_deref()));
+        let rendered: Vec<_> = rendered.iter().map(|name| format!(" r#{name}")).collect();
+        let (pairs, rendered) = (pairs.concat(), rendered.concat());
+        code.push(format!("output!(crate{path}, {name:?}{pairs};{rendered});\n"));
         list.push(format!("({name:?}, &{names:?}),"));
     }
     let (code, list) = (code.concat(), list.concat());
@@ -139,5 +153,20 @@ fn sent_events() -> manual::Service {
         .name("Events")
         .method(method("Append").build())
         .method(method("Stream").client_streaming().server_streaming().build())
+        .method(
+            method("Correct")
+                .input_type("crate::hearth::CorrectEventsRequest")
+                .output_type("crate::hearth::CorrectEventsResponse")
+                .codec_path("tonic_prost::ProstCodec")
+                .build(),
+        )
+        .method(
+            method("AppendColumns")
+                .name("append_columns")
+                .input_type("crate::hearth::AppendColumnsRequest")
+                .output_type("crate::hearth::AppendColumnsResponse")
+                .codec_path("tonic_prost::ProstCodec")
+                .build(),
+        )
         .build()
 }

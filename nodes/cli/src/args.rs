@@ -106,7 +106,7 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Inspects rejected events.
+    /// Corrects stored events, and inspects rejected ones.
     Events {
         #[command(subcommand)]
         command: dead_letters::EventsCommand,
@@ -169,7 +169,7 @@ enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Manages feature views: push, inspect, retire.
+    /// Manages feature views: push, inspect, activate, retire.
     View {
         #[command(subcommand)]
         command: view::ViewCommand,

@@ -75,7 +75,6 @@ pub struct Raft {
     pub keep_entries: u64,
     /// A leader whose disk takes longer than this for one flush hands over.
     pub flush_stall_ms: u64,
-    // Not written unless set, as older programs refuse keys that they do not know.
     /// With less free disk only hazards are accepted; at least 128. Default: 256.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_reserve_mib: Option<u64>,

@@ -59,7 +59,6 @@ impl Default for Lake {
 }
 
 impl Lake {
-    /// Older programs refuse a section that they do not know.
     pub fn is_default(&self) -> bool {
         *self == Self::default()
     }

@@ -183,7 +183,6 @@ impl Config {
     }
 }
 
-/// Older programs refuse a section that they do not know.
 fn is_unset(security: &Security) -> bool {
     let Security { tls, sign_in, seal, cluster_file, site, names, oidc } = security;
     *tls == Mode::Off

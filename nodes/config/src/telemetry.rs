@@ -17,7 +17,7 @@ pub struct Telemetry {
     /// A file of headers for the receiver, such as its token: `Name: value` on each line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traces_headers_file: Option<PathBuf>,
-    /// The share of log entries that are traced, from 0 to 1. Use the same on all nodes. Default: 0.01.
+    /// The share of log entries, and of requests to models without a `traceparent`, that are traced, from 0 to 1. Use the same on all nodes. Default: 0.01.
     pub traces_ratio: f64,
 }
 

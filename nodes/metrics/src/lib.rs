@@ -8,7 +8,7 @@ mod pipeline;
 pub mod process;
 
 pub use histogram::Histogram;
-pub use pipeline::{Origin, Pipeline, Span, Stage, TraceParent};
+pub use pipeline::{Origin, Pipeline, SPANS_MAX, Span, Stage, TraceParent};
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text};

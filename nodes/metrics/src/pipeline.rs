@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Spans that wait for the exporter. Further ones are dropped.
-const SPANS_MAX: usize = 4_096;
+pub const SPANS_MAX: usize = 4_096;
 /// The newest entries of scores that opened cases, whose causes are remembered.
 const CAUSES_MAX: usize = 1_024;
 
@@ -26,20 +26,6 @@ pub struct Origin {
 pub struct TraceParent {
     pub trace_id: u128,
     pub span_id: u64,
-}
-
-impl TraceParent {
-    /// `None` if the header is malformed, or its trace is not sampled.
-    pub fn parse(header: &str) -> Option<Self> {
-        let parts: Vec<&str> = header.split('-').take(4).collect();
-        let [version, trace, span, flags] = parts[..] else { return None };
-        let is_hex = parts.iter().all(|part| part.bytes().all(|byte| byte.is_ascii_hexdigit()));
-        let fits = [version, trace, span, flags].map(str::len) == [2, 32, 16, 2];
-        let trace_id = u128::from_str_radix(trace, 16).ok().filter(|id| *id != 0)?;
-        let span_id = u64::from_str_radix(span, 16).ok().filter(|id| *id != 0)?;
-        let is_sampled = u8::from_str_radix(flags, 16).ok()? & 1 == 1;
-        (is_hex && fits && version != "ff" && is_sampled).then_some(Self { trace_id, span_id })
-    }
 }
 
 /// All that a span may say. Nothing here can name a person, a home or a device.

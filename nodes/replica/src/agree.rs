@@ -41,7 +41,7 @@ pub(crate) async fn agree(replica: Arc<Replica>) {
     loop {
         let level = replica.machine().read().level();
         if level.is_writable()
-            && let Err(error) = Box::pin(replica.raft().require_identity()).await
+            && let Err(error) = Box::pin(replica.raft().ensure_identity()).await
         {
             tracing::debug!(%error, "the cluster has no identity yet");
         }
@@ -131,7 +131,7 @@ impl Replica {
     /// Waits for the cluster's first agreement; refuses where a node of an older program could still come back.
     pub async fn until_level(&self, is_enough: impl Fn(Level) -> bool) -> Result<(), raft::Error> {
         let mut applied = self.machine().watch_applied();
-        let is_known = || is_enough(self.machine().read().level());
+        let is_known = || is_enough(self.machine().agreed_level());
         let known = async {
             while !is_known() {
                 applied.changed().await.map_err(|_| raft::Error::Stopped)?;

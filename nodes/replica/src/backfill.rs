@@ -34,8 +34,14 @@ enum Error {
 /// Runs for as long as the node does.
 pub(crate) async fn run(replica: Arc<Replica>) {
     while let Some(tenure) = replica.lead().await {
+        let mut applied = replica.machine().watch_applied();
         while tenure.tick(POLL).await {
-            let Some((attempt, history)) = Attempt::next(&replica) else { continue };
+            applied.mark_unchanged();
+            let Some((attempt, history)) = Attempt::next(&replica) else {
+                // Only an entry starts a backfill.
+                tenure.run(applied.changed()).await;
+                continue;
+            };
             match attempt.run(history).await {
                 Ok(()) => tracing::info!(through = attempt.through, "the backfill is complete"),
                 Err(error @ (Error::Superseded | Error::Raft(_))) => {

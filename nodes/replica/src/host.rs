@@ -46,6 +46,10 @@ impl Host for Replica {
         self.machine().is_apply_waiting()
     }
 
+    fn watch_registry(&self) -> watch::Receiver<u64> {
+        self.machine().watch_registry()
+    }
+
     fn watch_applied(&self) -> watch::Receiver<u64> {
         self.machine().watch_applied()
     }
@@ -69,14 +73,8 @@ impl Host for Replica {
 
     fn prepare(&self, write: Write) -> Bytes {
         Bytes::from(self.encode(&match write {
-            Write::Scores(batch) => {
-                let bases = batch.scores.iter().map(|score| score.basis).collect();
-                Command::StoreScoresWithBases(batch, bases)
-            }
-            Write::Validation(report) => match report.verdict.footprint {
-                Some(footprint) => Command::ReportMeasuredModel(report, footprint),
-                None => Command::ReportModel(report),
-            },
+            Write::Scores(batch) => Command::StoreScores(batch),
+            Write::Validation(report) => Command::ReportModel(report),
             Write::ShadowComparison { name, version, compared } => {
                 Command::CompareModel { name, version, compared }
             }

@@ -2,7 +2,7 @@
 
 use features::FeatureView;
 use schema::derived::CLAIM;
-use schema::{EntityKind, site};
+use schema::{EntityKind, composite_key, site};
 use scores::ScoringState as _;
 use state::State;
 use std::sync::Arc;
@@ -104,6 +104,7 @@ fn listed(state: &State, view: &FeatureView, position: Position, limit: usize) -
             let count = state.features().entity_count(kind);
             let slots = first..count.min(first + limit);
             let keys = slots.clone().map(|slot| state.features().key(kind, slot));
+            let keys = keys.filter(|key| !composite_key::is_joined(key));
             Entities {
                 keys: keys.filter(|key| !is_registered(state, kind, key)).map(Into::into).collect(),
                 examined: slots.len(),

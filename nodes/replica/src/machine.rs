@@ -51,9 +51,13 @@ pub struct Machine {
     backlog: Arc<Backlog>,
     recorded: Arc<AtomicU64>,
     durable: Arc<AtomicU64>,
+    /// The entry before the oldest captured row that is not logged yet. Only a replay brings that row back, so no
+    /// snapshot may pass it.
+    logged_through: AtomicU64,
     /// The last entry that changed a register; written under the state's lock.
     registers_changed: AtomicU64,
     applied: watch::Sender<u64>,
+    registry_revision: watch::Sender<u64>,
     input_feeds: Mutex<Vec<Weak<InputFeed>>>,
     recent_scores: RecentScores,
     freshness: Arc<Freshness>,
@@ -88,8 +92,10 @@ impl Machine {
             diverged: watch::Sender::default(),
             recorded,
             durable,
+            logged_through: AtomicU64::new(u64::MAX),
             registers_changed: AtomicU64::new(0),
             applied: watch::Sender::new(0),
+            registry_revision: watch::Sender::new(0),
             input_feeds: Mutex::default(),
             recent_scores: RecentScores::default(),
             freshness,
@@ -156,6 +162,11 @@ impl Machine {
         self.applied.subscribe()
     }
 
+    /// The revision of the model registry, as it moves.
+    pub(crate) fn watch_registry(&self) -> watch::Receiver<u64> {
+        self.registry_revision.subscribe()
+    }
+
     /// A feed of the changes that entries make from now on, for as long as it is held.
     pub fn input_feed(&self) -> Arc<InputFeed> {
         let feed = Arc::default();
@@ -203,6 +214,11 @@ impl Machine {
         self.event_check.write().is_city = true;
     }
 
+    /// The level that the nodes have agreed on, without the state's lock.
+    pub(crate) fn agreed_level(&self) -> Level {
+        self.event_check.read().level
+    }
+
     fn follow_rules(&self, state: &State) {
         let mut check = EventCheck::of(state);
         check.is_city = self.event_check.read().is_city;
@@ -217,8 +233,17 @@ impl Machine {
         }
     }
 
-    fn tell_diverged(&self) {
+    fn follow_captures(&self, state: &State) {
+        let oldest = state.captures().unlogged.oldest_index();
+        let through = oldest.map_or(u64::MAX, |index| index.saturating_sub(1));
+        self.logged_through.store(through, Ordering::Release);
+    }
+
+    /// Wakes those who follow a part of the state that seldom changes, if it has.
+    fn notify_watchers(&self) {
         let state = self.state.read();
+        let revision = state.scoring().registry.revision();
+        self.registry_revision.send_if_modified(|it| std::mem::replace(it, revision) != revision);
         self.diverged.send_if_modified(|told| {
             let news = told != state.checks().diverged();
             if news {
@@ -300,6 +325,7 @@ impl StateMachine for Machine {
                         *self.last_set_back.lock() = Some(SetBack { from_us, to_us: at.time_us });
                     }
                     self.follow_rules(&state);
+                    self.follow_captures(&state);
                     let changes = state.take_changes();
                     let origin = Origin { index: at.index, time_us: at.time_us };
                     self.each_input_feed(|feed| feed.put(origin, state.touches(), &changes));
@@ -324,7 +350,7 @@ impl StateMachine for Machine {
         let waits = waits(&changes, now_us);
         self.trace(at, &changes, now_us);
         self.backlog.put(Recorded::Entry { index: at.index, changes });
-        self.tell_diverged();
+        self.notify_watchers();
         if check_due {
             self.hand_out_copies(at);
         }
@@ -344,6 +370,7 @@ impl StateMachine for Machine {
     fn restore(&self, at: Position, from: &mut dyn Read) -> Result<()> {
         let state = State::from_reader_on(from, run_in_threads)?;
         self.follow_rules(&state);
+        self.follow_captures(&state);
         let before = {
             let mut standing = self.state.write();
             self.registers_changed.store(at.index, Ordering::Relaxed);
@@ -353,7 +380,7 @@ impl StateMachine for Machine {
         drop(before);
         self.recent_scores.reset(at.index);
         self.backlog.put(Recorded::Restored { index: at.index });
-        self.tell_diverged();
+        self.notify_watchers();
         self.applied.send_replace(at.index);
         Ok(())
     }
@@ -364,7 +391,7 @@ impl StateMachine for Machine {
 
     fn durable_index(&self) -> u64 {
         self.backlog.want_durable();
-        self.durable.load(Ordering::Acquire)
+        self.durable.load(Ordering::Acquire).min(self.logged_through.load(Ordering::Acquire))
     }
 }
 
@@ -399,4 +426,42 @@ fn waits(changes: &[Change], now_us: i64) -> Vec<(u64, u64)> {
         .filter(is_own)
         .map(|(at_us, _)| (now_us.saturating_sub(*at_us).max(0) as u64, 1))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use scores::{Capture, LoggedAs};
+    use state::{Command, ingest_bytes};
+
+    #[test]
+    fn no_snapshot_passes_a_captured_row_that_is_not_logged() {
+        const NOW_US: i64 = 1_800_000_000_000_000;
+        let [recorded, durable] = [100; 2].map(|index| Arc::new(AtomicU64::new(index)));
+        // So few entries stay in memory.
+        let backlog = Arc::new(Backlog::new("unused".into()));
+        let freshness = Arc::new(Freshness::new(std::time::Duration::from_secs(1)));
+        let end = |_| panic!("the log cannot be applied");
+        let machine = Machine::new(backlog, mpsc::channel(1).0, recorded, durable, freshness, end);
+        let text = "name = 'v'\nentity = 'device'\nversion = 1\n\
+            feature = [{ name = 'n', kind = 'motion', aggregate = 'count', window = '1h' }]";
+        let [event_id, device_id, kind, source] = ["1", "7", "motion", "s"].map(str::to_owned);
+        let event = schema::Event { event_id, device_id, kind, source, ..schema::Event::default() };
+        let event = schema::Event { event_time_us: NOW_US, value: 1.0, ..event };
+        let events = ingest_bytes::encode(&[EventRef::from(&event)]);
+        let [model_version, view, entity] = ["1", "v", "7"].map(str::to_owned);
+        let (request, log) = (Vec::new(), Some(LoggedAs::default()));
+        let capture = Capture { id: 9, model_version, view, view_version: 1, entity, request, log };
+        for (command, durable_index) in [
+            (Command::Found(Level::NEWEST), 100),
+            (Command::PushView { text: text.to_owned(), author: "test".into() }, 100),
+            (Command::IngestAndCapture { events, capture: Box::new(capture) }, 2),
+            (Command::Tick, 2),
+            (Command::ReleaseCaptures(vec![9]), 100),
+        ] {
+            let at = Position { index: machine.applied() + 1, term: 1, time_us: NOW_US };
+            machine.apply(at, &[command.encode().into()]);
+            assert_eq!(machine.durable_index(), durable_index, "{command:?}");
+        }
+    }
 }

@@ -66,7 +66,7 @@ impl<'a> Masker<'a> {
             let is_other = || {
                 state.registers().identities.was_listed(key)
                     || !residents_with_contact(state.rows(), key).is_empty()
-                    || state.subsidies().payouts.extension.payees.all().any(|it| it.0.key == key)
+                    || state.subsidies().payouts.payees.all().any(|it| it.0.key == key)
             };
             // Lists give words such as 女儿 as the name of a contact.
             state.rows().has("resident", key.as_bytes())

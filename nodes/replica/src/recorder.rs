@@ -236,6 +236,8 @@ fn replace_tables(recording: &mut Recording, state: &State, is_wanted: impl Fn(&
             (Mode::Current, "dead_letter") => state.registers().dead_letters.rows().collect(),
             (Mode::Current, "model_version") => state.scoring().model_rows().into(),
             (Mode::Current, "model_validation") => state.scoring().validation_rows().into(),
+            (Mode::Current, "model_tag") => state.scoring().tag_rows().into(),
+            (Mode::Current, "model_alias") => state.scoring().alias_rows().into(),
             (Mode::Current, "model_shadow") => state.scoring().shadow_rows().into(),
             (Mode::Current, "feature_view") => state.scoring().view_rows().into(),
             (Mode::Current, "region_path") => state.rows().regions().rows().collect(),

@@ -166,13 +166,14 @@ impl Replica {
     /// What a second carrying-out would harm gets an id: a proposal is repeated when leaders change.
     /// Free texts are masked here, so that no call can store one in clear.
     pub fn encode(&self, command: &Command) -> Vec<u8> {
+        let level = self.machine.agreed_level();
         if command.is_repeatable() {
-            return command.encode();
+            return level.with_texts(|| command.encode());
         }
         let running = self.ids.fetch_add(1, Ordering::Relaxed);
         let id = u128::from(self.salt) << 64 | u128::from(running);
         let command = crate::masking::Masker::new(self).command(command.clone());
-        Command::Once { id, command: Box::new(command) }.encode()
+        level.with_texts(|| Command::Once { id, command: Box::new(command) }.encode())
     }
 
     /// The id this node has in the cluster: the configured one, unless it was rebuilt.

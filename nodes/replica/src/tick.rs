@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 /// How often the leader lets the log's clock move when nothing else does.
 const TICK: Duration = Duration::from_millis(500);
-/// How often it looks whether a timer is due.
+/// How often it looks whether a timer is due while entries come.
 const TIMER_LOOK: Duration = Duration::from_millis(100);
 /// Between ticks that each do a part of some district-wide work.
 const WORK_PAUSE: Duration = Duration::from_millis(1);
@@ -45,7 +45,9 @@ impl Replica {
 pub(crate) async fn tick(replica: Arc<Replica>) {
     while let Some(tenure) = replica.lead().await {
         let (mut pause, mut ahead_since) = (TIMER_LOOK, None);
+        let mut applied = replica.machine().watch_applied();
         while tenure.tick(std::mem::replace(&mut pause, TIMER_LOOK)).await {
+            applied.mark_unchanged();
             let configured = replica.settings().rules.as_ref();
             let rules = wanted_rules(configured, &replica.machine().read()).cloned();
             if let Some(rules) = rules {
@@ -71,8 +73,14 @@ pub(crate) async fn tick(replica: Arc<Replica>) {
                 let state = replica.machine().read();
                 (state.clock_us(), state.next_timer_us())
             };
-            let is_due = timer_us.is_some_and(|timer_us| timer_us <= now_us);
-            if !is_due && now_us - clock_us < TICK.as_micros() as i64 {
+            let due_us = timer_us.unwrap_or(i64::MAX).min(clock_us + TICK.as_micros() as i64);
+            if due_us > now_us {
+                // Only an entry sets an earlier timer.
+                let left = Duration::from_micros(due_us.abs_diff(now_us)).min(TICK);
+                let quiet = tokio::time::timeout(left, applied.changed());
+                if matches!(tenure.run(quiet).await, Some(Err(_))) {
+                    pause = Duration::ZERO;
+                }
                 continue;
             }
             if let Err(error) = replica.propose(&Command::Tick).await {

@@ -85,8 +85,12 @@ pub fn out_of_service(why: &str) -> String {
 }
 
 /// Small commands without which a hazard reaches nobody (timers, notices, signing in, reading a case,
-/// acting on it), or by which an operator gets out of a full disk (a backup, sealing a month).
+/// acting on it), or by which an operator gets out of a full disk (a backup, sealing a month, and the captured rows
+/// that a snapshot waits for).
 pub(crate) fn may_use_reserve(command: &Command) -> bool {
+    if let Command::RecordServed(scores) = command {
+        return scores.iter().all(|score| score.capture().is_some());
+    }
     matches!(
         command,
         Command::Tick
@@ -95,7 +99,6 @@ pub(crate) fn may_use_reserve(command: &Command) -> bool {
             | Command::StepAccess(_)
             | Command::NoteSeen(_)
             | Command::StepCase(_)
-            | Command::StepSeenCase(..)
             | Command::StepCheckIn(_)
             | Command::SetRoster { .. }
             | Command::BeginSilence(_)
@@ -105,5 +108,6 @@ pub(crate) fn may_use_reserve(command: &Command) -> bool {
             | Command::CheckState { .. }
             | Command::ReportState { .. }
             | Command::SealMonth(_)
+            | Command::ReleaseCaptures(_)
     )
 }

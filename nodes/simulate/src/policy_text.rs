@@ -8,6 +8,7 @@ use super::economy::Class;
 use super::home::Living;
 use super::life::Day;
 use super::policy::{Facts, Need, POLICIES, Pays, Policy};
+use schema::money::chinese_yuan;
 
 /// Days between the document and the first month that it governs.
 const KNOWN_BEFORE: Day = 20;
@@ -94,7 +95,7 @@ fn text(policy: &Policy, at: usize, today: Day, district: &str) -> String {
         id = Policy::id(at),
         from = day_name(from),
         known = day_name(known),
-        amount = yuan(policy.amount_fen),
+        amount = chinese_yuan(policy.amount_fen),
     )
 }
 
@@ -143,7 +144,7 @@ fn case(policy: &Policy, facts: &Facts, unknown: Option<&str>) -> String {
     }
     let said = match unknown {
         Some(fact) => format!("missing = [\"{fact}\"]"),
-        None if policy.holds(facts) => format!("gives = \"{}\"", yuan(policy.amount_fen)),
+        None if policy.holds(facts) => format!("gives = \"{}\"", chinese_yuan(policy.amount_fen)),
         None => "gives = \"0元\"".to_owned(),
     };
     let (on, given) = (month_name(facts.month), given.join(", "));
@@ -153,14 +154,6 @@ fn case(policy: &Policy, facts: &Facts, unknown: Option<&str>) -> String {
 /// The last day on which somebody is born who has an age at the end of a month.
 fn youngest(month: i32, age: i32) -> Day {
     first_of(month - 12 * age + 1) - 1
-}
-
-/// `50元` or `999.99元`.
-fn yuan(fen: i64) -> String {
-    match fen % 100 {
-        0 => format!("{}元", fen / 100),
-        part => format!("{}.{part:02}元", fen / 100),
-    }
 }
 
 /// The words of a list of pairs whose first part is among `some`.
@@ -199,7 +192,7 @@ impl Need {
             Self::LevelFrom(level) => format!("{fact} >= {level}"),
             Self::Disability(grade) => one_of(fact, &GRADES[..grade as usize]),
             Self::Bereaved => fact.to_owned(),
-            Self::IncomeBelow(fen) => format!("{fact} < {}/月", yuan(fen)),
+            Self::IncomeBelow(fen) => format!("{fact} < {}/月", chinese_yuan(fen)),
             Self::IllnessesFrom(count) => format!("{fact} >= {count}"),
             Self::Local => format!("{fact} == 本区"),
         }
@@ -218,7 +211,7 @@ impl Need {
                 format!("持有{}残疾人证", GRADES[..grade as usize].join("、"))
             }
             Self::Bereaved => "独生子女已故且未再生育".to_owned(),
-            Self::IncomeBelow(fen) => format!("家庭人均月收入低于{}", yuan(fen)),
+            Self::IncomeBelow(fen) => format!("家庭人均月收入低于{}", chinese_yuan(fen)),
             Self::IllnessesFrom(count) => format!("患有{count}种及以上慢性病"),
             Self::Local => "户籍在本区".to_owned(),
         }
@@ -236,7 +229,7 @@ impl Need {
                 word(facts.disability.map_or("无", |grade| GRADES[grade as usize - 1]))
             }
             Self::Bereaved => facts.bereaved.to_string(),
-            Self::IncomeBelow(_) => word(&yuan(facts.income_fen)),
+            Self::IncomeBelow(_) => word(&chinese_yuan(facts.income_fen)),
             Self::IllnessesFrom(_) => facts.illnesses.to_string(),
             Self::Local => word(if facts.local { "本区" } else { "外区" }),
         }

@@ -32,6 +32,9 @@ pub(crate) fn admit(
     if old::DEDUPLICATES_BY_ID.applies(state.level) {
         return if state.dedup.admit_key(key) { Admission::New } else { Admission::Duplicate };
     }
+    if crate::corrections::is_resent(state, key, event, kind) {
+        return Admission::Duplicate;
+    }
     let period = retry_period(state, event, kind);
     let is_silenced =
         is_replay(event) && state.monitor.conditions.plan().is_alarm(kind, event.value);
@@ -92,7 +95,10 @@ fn content_hash(event: &EventRef<'_>, kind: Kind, period: Option<i64>) -> u64 {
         // Protobuf may drop the sign of a zero.
         if event.value == 0.0 { 0 } else { event.value.to_bits() },
         event.seq,
-        (u64::from(event.boot_id) << 8) | u64::from(kind.code()),
+        // The code's low byte stands where the whole code of version 1.1 did.
+        (u64::from(kind.code() >> 8) << 40)
+            | (u64::from(event.boot_id) << 8)
+            | u64::from(kind.code() as u8),
         period.unwrap_or(0) as u64,
     ];
     let device = xxh3_64(event.device_id.as_bytes());

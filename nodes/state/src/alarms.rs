@@ -1,16 +1,16 @@
 //! Every alarm ends in one recorded result: a case, a hold by a silence, or a fault of its device or source. This is
 //! decided here for all transports, and each result is a row of `alarm_result`.
 
-use crate::State;
 use crate::doubts::Doubt;
 use crate::findings::SeenFrom;
 use crate::migrate::old;
+use crate::{State, case_texts};
 use imbl::OrdMap;
 use rules::{Alarm, Spot, Verdict, What, is_replay};
 use schema::calendar::MINUTE_US;
 use schema::event::BACKFILL_US;
 use schema::table::Cell;
-use schema::{At, EventRef, Kind, Severity, marks};
+use schema::{At, EventRef, Kind, Severity, Text, marks};
 use serde::{Deserialize, Serialize};
 
 /// Doubtful alarms of one source are a flood when so many in a row need a new case. The lower limit is for those that
@@ -133,11 +133,11 @@ impl<'a> Pending<'a> {
         }
         let is_vague = from.home.is_none() || behind_us.abs() >= BACKFILL_US;
         let (source, reason) = if event.has(marks::BULK) {
-            (event.source.to_owned(), "it sent alarms that are over a week old, without replay")
+            (event.source.to_owned(), case_texts::source_sent_old_alarms())
         } else if let Some(source) =
             state.desk.alarms.flooding(event.source, is_vague, state.clock_us)
         {
-            (source, "it sent a flood of doubtful alarms")
+            (source, case_texts::source_sent_flood())
         } else {
             return false;
         };
@@ -150,7 +150,7 @@ impl<'a> Pending<'a> {
         };
         let case = fault.raise(state, at);
         if let Some(case) = case.as_ref().filter(|_| from.home.is_some()) {
-            let finding = (event.device_id, &*alarm.verdict.alert);
+            let finding = (event.device_id, &Text::label("alert", "kind", &alarm.verdict.alert));
             state.write_cases(|it| it.add_finding(at, case, cases::MACHINE.name, finding));
         }
         self.record(state, at, Outcome::Fault(case));
@@ -211,14 +211,13 @@ impl<'a> Pending<'a> {
     fn record(&self, state: &mut State, at: At, outcome: Outcome) {
         let Self { event, from, .. } = *self;
         let previous = &state.monitor.conditions.kept().previous;
-        let doubt = previous.doubt(&[from.device], &[event.event_id.to_owned()]).map(str::to_owned);
+        let doubt = previous.doubt(&[from.device], &[event.event_id.to_owned()]).cloned();
         record(state, at, event, doubt.as_deref().unwrap_or_default(), outcome);
     }
 }
 
 /// Opens or joins a fault of the home for each message, or of its source if the home is unknown or they are a flood.
 pub(crate) fn report_unreadable(state: &mut State, at: At, messages: &[UnreadableMessage]) {
-    const REASON: &str = "it sent a message that cannot be read, which is among the dead letters";
     for UnreadableMessage { source, id, device_id, is_urgent } in messages {
         let home = state.homes().dwelling_of_device(device_id).map(str::to_owned);
         let kind = state.monitor.conditions.plan().words.fault.clone();
@@ -228,7 +227,8 @@ pub(crate) fn report_unreadable(state: &mut State, at: At, messages: &[Unreadabl
         });
         let spot =
             if has_own_case { Spot::Named(device_id.as_str().into()) } else { source_spot(source) };
-        let fault = Fault { spot, id, device: None, is_urgent: *is_urgent, reason: REASON };
+        let reason = case_texts::source_sent_unreadable();
+        let fault = Fault { spot, id, device: None, is_urgent: *is_urgent, reason };
         let case = fault.raise(state, at);
         if let Some(case) = case.as_ref().filter(|_| *is_urgent) {
             state.write_cases(|it| cases::note_new_alarm(it, at, case, &kind, 0));
@@ -251,7 +251,8 @@ pub(crate) fn report_unread_field(
         state.watch_rows(at);
         // The mapping doubts the event if the field says that a danger is present.
         let case = match event.attribute(marks::FAULT).filter(|_| event.has(marks::DOUBT)) {
-            Some(reason) => {
+            Some(mark) => {
+                let reason = rules::fault_reason(mark);
                 let (spot, device) = (Spot::Device(from.device), Some(from.device));
                 Fault { spot, id: event.event_id, device, is_urgent: true, reason }.raise(state, at)
             }
@@ -284,7 +285,7 @@ struct Fault<'a> {
     device: Option<u32>,
     /// It may stand for a danger, so the desk rings.
     is_urgent: bool,
-    reason: &'a str,
+    reason: Text,
 }
 
 impl Fault<'_> {
@@ -298,7 +299,7 @@ impl Fault<'_> {
             event_us: 0,
             evidence: vec![self.id.to_owned()],
             devices: self.device.into_iter().collect(),
-            reason: self.reason.to_owned(),
+            reason: self.reason,
         };
         let verdict = Verdict { alert: plan.words.fault.clone(), spot: self.spot, what };
         state.take_findings(at, vec![verdict.clone()]);

@@ -2,7 +2,7 @@
 
 use super::chain::Link;
 use super::command::UnknownCommand;
-use super::ingest_bytes::{Batch, with_samples};
+use super::ingest_bytes::Batch;
 use super::lookahead::{AHEAD, Lookahead};
 use super::pauses;
 use super::subsidies::{Subsidies, reply};
@@ -46,6 +46,7 @@ pub struct State {
     pub(crate) dedup: Dedup,
     /// The newest readings by their content; see `copies.rs`.
     pub(crate) readings: Dedup,
+    pub(crate) corrected: crate::corrections::Corrected,
     pub(crate) events_total: u64,
     /// A chain over every entry's commands and replies: equal at equal index on every node.
     pub(crate) hash: [u8; 32],
@@ -86,6 +87,7 @@ impl State {
             once: Once::default(),
             dedup: Dedup::default(),
             readings: Dedup::default(),
+            corrected: crate::corrections::Corrected::default(),
             events_total: 0,
             hash: [0; 32],
             places: Places::default(),
@@ -113,6 +115,14 @@ impl State {
 
     /// Applies one entry. An error means that the bytes are of a newer program: the node must stop.
     pub fn apply(
+        &mut self,
+        at: At,
+        commands: &[impl AsRef<[u8]>],
+    ) -> Result<Vec<Vec<u8>>, UnknownCommand> {
+        self.level.with_texts(|| self.apply_entry(at, commands))
+    }
+
+    fn apply_entry(
         &mut self,
         at: At,
         commands: &[impl AsRef<[u8]>],
@@ -185,6 +195,7 @@ impl State {
 
     #[expect(clippy::too_many_lines, reason = "a list: an arm a command")]
     fn carry_out(&mut self, at: At, mut command: Command) -> Reply {
+        crate::capture::before_command(self, &command);
         if let Err(refusal) = privacy::withhold(self, &mut command) {
             return Reply::Refused(refusal);
         }
@@ -199,18 +210,18 @@ impl State {
         let changes = &mut self.changes;
         match command {
             Command::IngestEvents { events } => {
-                self.carry_out(at, Command::IngestSamples { events, samples: Vec::new() })
-            }
-            Command::IngestSamples { events, samples } => {
-                let events = with_samples((events.iter().map(EventRef::from).collect(), samples));
+                let events: Vec<_> = events.iter().map(EventRef::from).collect();
                 let said = self.ingest_events(at, &events, &[events.len()]);
                 said.into_iter().next().unwrap_or(Reply::Done)
             }
             Command::IngestAndCapture { events, capture } => {
                 crate::capture::ingest(self, at, &events, *capture)
             }
-            Command::DeclareKind(kind) => samples::declare_kind(self, *kind).into(),
-            Command::DeclareBodyKind(kind) => samples::declare_body_kind(self, *kind).into(),
+            Command::DeclareKind { kind, is_body, fields } => {
+                crate::kinds::declare(self, &[crate::Declaration { kind: *kind, is_body, fields }])
+                    .into()
+            }
+            Command::ChangeKinds(change) => crate::kinds::change(self, &change).into(),
             Command::SetSampleRetention { seconds } => {
                 self.features.samples_mut().set_retention_s(seconds).into()
             }
@@ -243,10 +254,7 @@ impl State {
                 Reply::Done
             }
             Command::PushRules(push) => self.monitor.push(at, *push, self.features.kinds()).into(),
-            Command::StepCase(step) => self.write_cases(|it| it.step_case(at, &step, None)).into(),
-            Command::StepSeenCase(step, seen) => {
-                self.write_cases(|cases| cases.step_case(at, &step, Some(seen))).into()
-            }
+            Command::StepCase(step) => self.write_cases(|it| it.step_case(at, &step)).into(),
             Command::SetLinkage { linkage, actor } => {
                 self.write_cases(|cases| cases.set_linkage(at, *linkage, &actor)).into()
             }
@@ -295,21 +303,8 @@ impl State {
                 self.store_scores(at, *batch);
                 Reply::Done
             }
-            Command::StoreScoresWithBases(mut batch, bases) => {
-                batch.set_bases(&bases);
-                self.store_scores(at, *batch);
-                Reply::Done
-            }
             Command::PushModel(push) => self.scoring.push_model(at, *push, changes).into(),
-            Command::PushDetector(mut push, detector) => {
-                push.record.detector = Some(detector);
-                self.scoring.push_model(at, *push, changes).into()
-            }
             Command::ReportModel(report) => self.scoring.report_model(at, *report, changes).into(),
-            Command::ReportMeasuredModel(mut report, footprint) => {
-                report.verdict.footprint = Some(footprint);
-                self.scoring.report_model(at, *report, changes).into()
-            }
             Command::StepModel(step) => self
                 .scoring
                 .step_model(at, &step, !old::UNRECORDED_REVIVALS.applies(self.level), changes)
@@ -325,18 +320,23 @@ impl State {
                 Reply::Done
             }
             Command::PushView { text, author } => {
-                self.scoring.push_view(at, (text, author), &mut self.features, changes).into()
+                let (waits, store) =
+                    (!old::VIEWS_NEED_NO_ACTIVATION.applies(self.level), &mut self.features);
+                self.scoring.push_view(at, (text, author), waits, store, changes).into()
             }
+            Command::ActivateView(step) => self.scoring.activate_view(at, &step, changes).into(),
+            Command::LabelModel(label) => self.scoring.label_model(at, &label, changes).into(),
             Command::RetireView { name, version, .. } => {
                 self.scoring.retire_view(at, (&name, version), &mut self.features, changes).into()
             }
             // The job is planned anew at the end of this entry, so the step may be for other windows.
             Command::Backfill { .. } if self.views_changed => {
-                Reply::Refused(Refusal::Precondition("the views have just changed".to_owned()))
+                Reply::Refused(Refusal::precondition("the views have just changed"))
             }
             Command::Backfill { through, step } => {
-                self.features.step_backfill(through, step).into()
+                crate::corrections::step_backfill(self, through, step).into()
             }
+            Command::CorrectEvents(all) => crate::corrections::apply(self, at, &all).into(),
             Command::RecordDecision(record) => {
                 self.ledger.record_decision(at, *record, changes).into()
             }
@@ -347,13 +347,10 @@ impl State {
                 Reply::Done
             }
             Command::RecordReview(review) => self.ledger.record_review(at, *review, changes).into(),
-            Command::RecordOutcome { observed, groups } => {
-                self.record_outcome(at, "", *observed, &groups).into()
-            }
-            Command::RecordNamedOutcome { outcome_id, observed, groups } => {
+            Command::RecordOutcome { outcome_id, observed, groups } => {
                 self.record_outcome(at, &outcome_id, *observed, &groups).into()
             }
-            Command::Tick => Reply::Done,
+            Command::Tick | Command::ReleaseCaptures(_) => Reply::Done,
             Command::Once { id, command } => self.carry_out_once(at, id, *command),
             Command::CheckState { voters } => {
                 self.begin_check(at, voters);
@@ -379,7 +376,7 @@ impl State {
                 if old::REFUSES_EXTENDED_POLICIES.applies(self.level)
                     && policies::Policy::parse(&text).is_ok_and(|it| it.is_extended) =>
             {
-                Reply::Refused(Refusal::Precondition("upgrade all nodes first".to_owned()))
+                Reply::Refused(Refusal::precondition("upgrade all nodes first"))
             }
             Command::PushPolicy { text, author } => {
                 let said = self.subsidies.entitlements.push(at, &text, &author, changes);
@@ -424,11 +421,7 @@ impl State {
             Command::StepCity { step, by } => crate::city::apply(self, at, *step, &by).into(),
             Command::SealMonth(seal) => privacy::seal_month(self, at, &seal).into(),
             Command::Restrict { key, lift, actor, reason } => {
-                self.subsidies.entitlements.look_at(&key, &self.registers.rows);
-                let done =
-                    self.write_registers(at, |it| it.restrict(&key, lift, [&actor, &reason]));
-                crate::tasks::pass_to_housemates(self, &key);
-                done.into()
+                privacy::restrict(self, at, &key, lift, [&actor, &reason]).into()
             }
             Command::ChangeSite { change, actor } => {
                 let allowed = self.scoring.views.allow(&change);
@@ -448,12 +441,6 @@ impl State {
                 .write_registers(at, |it| registers::imports::apply(it, &step))
                 .map(Reply::Import)
                 .into(),
-            Command::SetRules(never)
-            | Command::RegisterModel(never)
-            | Command::ChangeModel(never)
-            | Command::ActOnAlert(never)
-            | Command::IngestRows(never)
-            | Command::FeedRows(never) => match never {},
         }
     }
 

@@ -71,7 +71,7 @@ pub(crate) fn is_air_pressure(state: &State, event: &EventRef<'_>, kind: Kind) -
 
 fn is_registered_watch(state: &State, device: &str) -> bool {
     !old::NEW_WATCHES_ARE_MATS.applies(state.level)
-        && state.rows().text("device", device, "kind").map(registers::device_kind) == Some("wear")
+        && state.rows().kind_of_device(device) == Some("wear")
 }
 
 /// Finds the owner of a reading. A change is recorded, so that SQL follows this decision and makes none itself.

@@ -2,7 +2,7 @@
 
 use crate::migrate::old;
 use crate::{State, attribution, pauses};
-use cases::{Answer, Answered, CheckInPolicy, Linkage, RULES, Report, Uncertain, check_in};
+use cases::{Answer, Answered, RULES, Report, Uncertain, check_in};
 use schema::calendar::MINUTE_US;
 use schema::table::{Cell, encode_row};
 use schema::{At, EventRef, Kind, Refusal, fixed, marks};
@@ -18,8 +18,6 @@ const SAMPLES_PER_ROW: usize = 4_096;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CheckInStep {
-    /// [`crate::Command::SetLinkage`] of a policy that has check-ins.
-    SetLinkage { linkage: Box<Linkage>, check_in: CheckInPolicy, actor: String },
     /// Every report is recorded that can be. The answer is the last refusal, if there is one.
     Report(Vec<Report>),
     /// Counts a call to the number that has this keyed hash.
@@ -32,9 +30,6 @@ pub enum CheckInStep {
 
 pub(crate) fn apply(state: &mut State, at: At, step: CheckInStep) -> Result<(), Refusal> {
     match step {
-        CheckInStep::SetLinkage { linkage, check_in, actor } => {
-            state.write_cases(|it| it.set_linkage(at, Linkage { check_in, ..*linkage }, &actor))
-        }
         CheckInStep::Report(reports) => state.write_cases(|cases| {
             let mut outcome = Ok(());
             for report in &reports {
@@ -63,10 +58,10 @@ fn set_rescue_note(
     check_in: Option<bool>,
 ) -> Result<(), Refusal> {
     if !state.rows().has("resident", resident.as_bytes()) {
-        return Err(Refusal::NotFound(format!("no resident {resident:?}")));
+        return Err(Refusal::not_found(schema::text::shared::resident_not_found(resident)));
     }
     if state.is_restricted(resident) {
-        return Err(Refusal::Precondition("this person's data may only be stored".to_owned()));
+        return Err(Refusal::precondition("this person's data may only be stored"));
     }
     let texts =
         texts.map(|it| it.map(|text| if text.is_empty() { Cell::Null } else { Cell::Text(text) }));
@@ -75,7 +70,7 @@ fn set_rescue_note(
     let mut stored =
         state.rows().get("rescue_note", resident.as_bytes()).unwrap_or_default().into_iter();
     let row: Vec<Cell> = given.map(|new| new.or(stored.next()).unwrap_or(Cell::Null)).collect();
-    let row = encode_row(&row).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    let row = encode_row(&row).map_err(|error| Refusal::invalid(error.to_string()))?;
     state.write_registers(at, |it| it.upsert_rows("rescue_note", &[row])).map(drop)
 }
 
@@ -109,6 +104,10 @@ impl Seen<'_> {
         self.kind == Kind::Fall && self.event.value == 0.0 && !self.event.has(marks::STATE)
     }
 
+    fn answer(&self) -> Option<Answer> {
+        self.event.attribute(ANSWER).and_then(Answer::parse)
+    }
+
     fn answered(&self, answer: Answer) -> Answered {
         Answered { answer, person: self.event.device_id.to_owned(), via: BY_DEVICE.to_owned() }
     }
@@ -132,7 +131,7 @@ pub(crate) fn see(state: &mut State, at: At, seen: &Seen<'_>) {
 /// Whether an event answers "help" from a device that no check-in has asked. That counts as a press of a help button.
 #[inline]
 pub(crate) fn is_unasked_call(state: &State, seen: &Seen<'_>) -> bool {
-    seen.event.attribute(ANSWER).and_then(Answer::parse) == Some(Answer::Help)
+    seen.answer() == Some(Answer::Help)
         && !seen.is_press()
         && !old::UNCHECKED_ANSWERS.applies(state.level)
         && state.cases.casework.check_ins.at(seen.event.device_id).is_empty()
@@ -171,7 +170,7 @@ fn cancel_fall(state: &mut State, at: At, seen: &Seen<'_>) {
 
 fn answer_or_move(state: &mut State, at: At, seen: &Seen<'_>) {
     let Seen { event, kind, at_us, .. } = *seen;
-    let answer = event.attribute(ANSWER).and_then(Answer::parse);
+    let answer = seen.answer();
     let conditions = &state.monitor.conditions;
     let is_muted = || {
         let slot = state.directory().slot_of(event.device_id);
@@ -205,7 +204,7 @@ fn answer_or_move(state: &mut State, at: At, seen: &Seen<'_>) {
     let movement = check_in::Movement { device, kind, value: event.value, at_us };
     state.write_cases(|cases| {
         if let Some(dwelling) = dwelling.filter(|_| is_movement) {
-            cases.casework.check_ins.cancel_postponed(&dwelling);
+            check_in::cancel_postponed(cases, &dwelling, movement);
         }
         if let Some(answer) = if is_call { Some(Answer::Help) } else { answer } {
             for id in answered {

@@ -1,6 +1,7 @@
 //! Commands and replies as bytes, a version byte first.
 
 use super::{Digest, Level};
+use crate::migrate::commands::{self, Number};
 use access::{AccessStep, Seen, Stepped};
 use cases::{Alert, CaseStep, Delivery, Linkage, PlaceSilence, Roster, SilenceWanted};
 use claims::{Claim, ClaimStep};
@@ -18,10 +19,6 @@ use std::collections::BTreeSet;
 
 pub(super) const COMMAND_VERSION: u8 = 2;
 
-/// Nothing is of this type: a command that holds it keeps its number and is written by nobody.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Never {}
-
 /// A repeat after a change of leader does no harm. Such a command has no free text, since it is not masked.
 const REPEATABLE: bool = true;
 /// It travels in a [`Command::Once`].
@@ -29,18 +26,14 @@ const ONCE: bool = false;
 
 macro_rules! commands {
     ($($(#[$doc:meta])* $repeat:ident $name:ident $(($($tuple:tt)*))? $({$($fields:tt)*})?,)*) => {
-        /// Everything that can change the state.
+        /// Everything that can change the state. Only [`Self::encode`] gives the bytes of the log.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         pub enum Command {
             $($(#[$doc])* $name $(($($tuple)*))? $({$($fields)*})?,)*
         }
 
-        /// The position of each command, which is its number in the log.
-        pub(super) enum Position {
-            $($name,)*
-        }
-
-        pub(super) const COMMAND_COUNT: u32 = [$(Position::$name,)*].len() as u32;
+        /// The number in the log of each variant.
+        pub(super) const NUMBERS: &[Number] = &[$(Number::$name,)*];
 
         impl Command {
             pub fn is_repeatable(&self) -> bool {
@@ -52,18 +45,13 @@ macro_rules! commands {
     };
 }
 
-// A command keeps its position for ever, so new ones go to the end. `level.rs` says by the position
-// from which level on it may be written.
+// The order is free. The fields are not: `migrate/commands.rs` has the layouts of the log.
 commands! {
     REPEATABLE IngestEvents { events: Vec<Event> },
     /// Rows of a reference table in the encoding of [`schema::table::encode_row`].
     ONCE UpsertRows { table: String, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
-    ONCE SetRules(Never),
-    ONCE RegisterModel(Never),
-    ONCE ChangeModel(Never),
-    /// Scores of these residents from features at `read_index`; who is not scored was not scorable.
+    /// Only the first two releases wrote this. What it stores depends on the state, so reading cannot convert it.
     REPEATABLE RecordScores { residents: Vec<String>, read_index: u64, scores: Vec<ScoreRecord> },
-    ONCE ActOnAlert(Never),
     ONCE RecordDecision(Box<DecisionRecord>),
     /// Lets the log's clock move, so that timers fire when nothing else happens.
     REPEATABLE Tick,
@@ -77,11 +65,13 @@ commands! {
     /// What one node found when it validated a version.
     REPEATABLE ReportModel(Box<ModelReport>),
     ONCE StepModel(Box<ModelStep>),
+    /// Changes a version's tags, or an alias.
+    ONCE LabelModel(Box<scores::ModelLabel>),
     /// What one node has compared in shadow since its last word.
     ONCE CompareModel { name: String, version: String, compared: Compared },
     ONCE RecordReview(Box<ReviewRecord>),
-    /// What became of it, and the groups of whom it is about, by column and value.
-    ONCE RecordOutcome { observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
+    /// The sender's id, if any, what became of it, and the groups of whom it is about, by column and value.
+    ONCE RecordOutcome { #[serde(skip)] outcome_id: String, observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
     /// What a node counted of its scores since it last said so.
     ONCE RecordWatch(Vec<WatchDelta>),
     /// What a person does about an alert, with all that can be said of it.
@@ -91,18 +81,15 @@ commands! {
     /// What became of notices that the leader tried to deliver.
     REPEATABLE RecordDeliveries(Vec<Delivery>),
     ONCE DeclareFeed(Box<FeedSpec>),
-    ONCE IngestRows(Never),
     REPEATABLE RecordDeadLetters(Vec<DeadLetter>),
     ONCE PushRules(Box<RulePush>),
     /// A version of a feature view, as TOML.
     ONCE PushView { text: String, author: String },
+    ONCE ActivateView(Box<scores::ViewActivation>),
     ONCE RetireView { name: String, version: u32, actor: String },
-    /// As [`Self::RecordOutcome`], with the sender's id for it.
-    ONCE RecordNamedOutcome { outcome_id: String, observed: Box<ObservedRecord>, groups: Vec<(String, String)> },
     /// What people work on or test tells nobody for a time.
     ONCE BeginSilence(Box<SilenceWanted>),
     ONCE EndSilence { silence_id: String, actor: String, reason: String },
-    ONCE FeedRows(Never),
     /// Rows of a feed, how many of the same batch were refused at the door, and some of those.
     ONCE TellRows { feed: String, rows: Vec<ToldRow>, rejected: u32, letters: Vec<DeadLetter> },
     /// Every node has said that it understands this much: from here on it may be written and decided by.
@@ -131,17 +118,16 @@ commands! {
     ONCE StepSaved { step: Box<SavedStep>, by: saved::By },
     /// Readings of a closed month are these files from now on.
     ONCE SealMonth(schema::lake::Seal),
-    /// How [`Self::IngestEvents`] is written when some events have samples: these follow, each with the position of
-    /// its event.
-    REPEATABLE IngestSamples { events: Vec<Event>, samples: Vec<(usize, schema::samples::Samples)> },
-    ONCE DeclareKind(Box<schema::DeclaredKind>),
+    /// With `is_body`, its readings belong to the wearer. With `fields`, its events are records.
+    ONCE DeclareKind { kind: Box<schema::DeclaredKind>, #[serde(skip)] is_body: bool, #[serde(skip)] fields: Option<Vec<schema::record::Field>> },
+    ONCE ChangeKinds(crate::KindsChange),
     /// How long raw samples are kept after their receipt.
     ONCE SetSampleRetention { seconds: u32 },
     /// A step of the backfill that started at log index `through`.
     REPEATABLE Backfill { through: u64, step: features::backfill::Step },
     /// Scores that calls were answered with.
     REPEATABLE RecordServed(Vec<scores::ServedScore>),
-    /// Scores of entities of any type. It replaces [`Self::RecordScores`].
+    /// Scores of entities of any type.
     REPEATABLE StoreScores(Box<scores::ScoreBatch>),
     /// Sets the own district, or loads holidays.
     ONCE ChangeSetting { change: crate::SettingChange, actor: String },
@@ -167,10 +153,6 @@ commands! {
     ONCE StepRetention { step: Box<crate::RetentionStep>, by: Box<Seen> },
     /// A district's publications, handovers and answers to offers. `by` begins its entry of the audit log.
     ONCE StepCity { step: Box<crate::city::CityStep>, by: Box<Seen> },
-    /// [`Self::StoreScores`] with the basis of each score.
-    REPEATABLE StoreScoresWithBases(Box<scores::ScoreBatch>, Vec<scores::Basis>),
-    /// [`Command::DeclareKind`] of a kind whose readings belong to the wearer.
-    ONCE DeclareBodyKind(Box<schema::DeclaredKind>),
     ONCE AssignModel { purpose: scores::Purpose, model: String, actor: String, reason: String },
     ONCE SetListAnswers { list: String, toml: String },
     /// Connects a sender with settings that the vault has encrypted. Without settings, it is removed.
@@ -181,22 +163,20 @@ commands! {
     REPEATABLE NoteCovered(Vec<crate::protection::Cover>),
     /// Somebody accepts that these covers are missing.
     ONCE AcknowledgeUncovered { covers: Vec<crate::protection::Cover>, actor: String },
-    /// [`Self::ReportModel`] with the memory and time that the node measured.
-    REPEATABLE ReportMeasuredModel(Box<ModelReport>, registry::Footprint),
     ONCE StepCheckIn(Box<crate::CheckInStep>),
     /// Whether watches are recorded as one event a minute and the samples around suspected impacts.
     ONCE SetSampleSummaries(bool),
     REPEATABLE ReportUnreadable(Vec<crate::UnreadableMessage>),
-    /// [`Self::StepCase`] with the revision of the case on which the step was decided.
-    ONCE StepSeenCase(Box<CaseStep>, u32),
     /// Begins a new cluster at this level, with the rules and settings of a new one. Any other cluster ignores it.
     REPEATABLE Found(Level),
     /// Rows of a bulk load, of which only the key and the `columns` count, one bit each.
     ONCE LoadRows { table: String, columns: u64, #[serde(with = "schema::row_bytes")] rows: Vec<Vec<u8>> },
     /// Events as [`crate::ingest_bytes::encode`] writes them, and the row of features to capture right after them.
     REPEATABLE IngestAndCapture { events: Vec<u8>, capture: Box<scores::Capture> },
-    /// [`Self::PushModel`] of a version that asks first or replaces rules.
-    ONCE PushDetector(Box<ModelPush>, scores::Detector),
+    /// Replaces or withdraws stored events.
+    ONCE CorrectEvents(Box<schema::correction::Corrections>),
+    /// Captured rows that got no score, and so will not be logged.
+    REPEATABLE ReleaseCaptures(Vec<u128>),
 }
 
 /// What a command answers.
@@ -280,50 +260,26 @@ pub struct UnknownCommand {
 
 impl Command {
     pub fn encode(&self) -> Vec<u8> {
-        if let Self::IngestEvents { events } = self
-            && events.iter().any(|event| !event.values.is_empty())
-        {
-            return super::ingest_bytes::encode(&events.iter().map(Into::into).collect::<Vec<_>>());
-        }
-        encode(self)
+        // Serialising plain data into memory cannot fail; an empty command is refused on the way in.
+        commands::write(self, vec![COMMAND_VERSION]).unwrap_or_default()
     }
 
     pub fn decode(bytes: &[u8]) -> Result<Self, UnknownCommand> {
-        decode(bytes)
+        decode(bytes, commands::read)
     }
 }
 
 impl Reply {
     pub fn encode(&self) -> Vec<u8> {
-        encode(self)
+        postcard::serialize_with_flavor(self, vec![COMMAND_VERSION]).unwrap_or_default()
     }
 
     pub fn decode(bytes: &[u8]) -> Result<Self, UnknownCommand> {
-        decode(bytes)
+        decode(bytes, |rest| postcard::from_bytes(rest).ok())
     }
 }
 
-/// The place in the list of a command that is bytes; of a [`Command::Once`] that of what it carries out.
-pub(super) fn place_of(bytes: &[u8]) -> Option<u32> {
-    let (place, rest) = postcard::take_from_bytes(bytes.get(1..)?).ok()?;
-    if place != Position::Once as u32 {
-        return Some(place);
-    }
-    let (_, place): (u128, u32) = postcard::take_from_bytes(rest).ok()?.0;
-    Some(place)
-}
-
-fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    // Serialising plain data into memory cannot fail; an empty command is refused on the way in.
-    postcard::serialize_with_flavor(value, vec![COMMAND_VERSION]).unwrap_or_default()
-}
-
-fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, UnknownCommand> {
+fn decode<T>(bytes: &[u8], read: fn(&[u8]) -> Option<T>) -> Result<T, UnknownCommand> {
     let found = bytes.first().copied().unwrap_or(0);
-    match bytes.split_first() {
-        Some((&COMMAND_VERSION, rest)) => {
-            postcard::from_bytes(rest).map_err(|_| UnknownCommand { found })
-        }
-        _ => Err(UnknownCommand { found }),
-    }
+    bytes.strip_prefix(&[COMMAND_VERSION]).and_then(read).ok_or(UnknownCommand { found })
 }

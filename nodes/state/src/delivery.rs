@@ -26,7 +26,7 @@ impl Identity {
         let mut event = EventRef { event_id: &self.id, ..event.clone() };
         if self.is_missed_change {
             event.attributes.retain(|(name, _)| *name != REPLAY);
-            event.attributes.push((marks::DOUBT, "it is a retained message, which may be old"));
+            event.attributes.push((marks::DOUBT, marks::doubts::RETAINED));
         }
         event
     }

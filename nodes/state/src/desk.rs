@@ -177,9 +177,9 @@ fn add_record(
     row: Vec<u8>,
 ) -> Result<Reply, Refusal> {
     if !state.rows().has("resident", resident.as_bytes()) {
-        return Err(Refusal::NotFound(format!("no resident {resident:?}")));
+        return Err(Refusal::not_found(schema::text::shared::resident_not_found(resident)));
     }
-    let cells = decode_row(&row).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    let cells = decode_row(&row).map_err(|error| Refusal::invalid(error.to_string()))?;
     let key = cells.first().and_then(Cell::as_text).unwrap_or_default();
     if let Some(known) = state.rows().get(table, key.as_bytes()) {
         let columns = civil::table(table).map_or(&[][..], |table| table.columns);
@@ -192,18 +192,15 @@ fn add_record(
         {
             return Ok(Reply::Upserted { rows: 0 });
         }
-        return Err(Refusal::Precondition(format!("another {table} has this id")));
+        return Err(Refusal::precondition(format!("another {table} has this id")));
     }
     if state.is_restricted(resident) {
-        return Err(Refusal::Precondition("this person's data may only be stored".to_owned()));
+        return Err(Refusal::precondition("this person's data may only be stored"));
     }
     if !old::UNCHECKED_DESK_STEPS.applies(state.level)
         && meets_the_dead(state, table, resident, &cells)
     {
-        return Err(Refusal::Precondition(
-            "this person is recorded as dead: if they are alive, correct their record first"
-                .to_owned(),
-        ));
+        return Err(Refusal::precondition(cases::refusal_texts::visit_after_death()));
     }
     let rows = state.write_registers(at, |registers| registers.upsert_rows(table, &[row]))?;
     if table == "visit" {

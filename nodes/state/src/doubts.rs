@@ -2,11 +2,13 @@
 
 use super::State;
 use super::findings::SeenFrom;
+use crate::case_texts;
 use crate::migrate::old;
 use rules::is_replay;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::event::{BACKFILL_US, CLOCK_AHEAD_US};
-use schema::{EventRef, Kind, marks};
+use schema::text::shared::device_clock_says;
+use schema::{EventRef, Kind, Text, marks};
 
 /// A clock that is so far behind was never set.
 pub const UNSET_CLOCK_US: i64 = 365 * DAY_US;
@@ -82,35 +84,38 @@ pub(crate) fn assess(
     {
         return Doubt::Absent;
     }
-    let mut reasons: Vec<String> = Vec::new();
+    let mut reasons: Vec<Text> = Vec::new();
     if let Some(reason) = event.attribute(marks::DOUBT) {
-        reasons.push(reason.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect());
+        let mark: String =
+            reason.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect();
+        reasons.push(case_texts::marked_doubts(&mark));
     }
     if compared.is_conflict {
-        reasons.push("its id was used before".to_owned());
+        reasons.push(case_texts::doubt_id_reused());
     } else if has_restarted && kind == Kind::Smoke {
-        reasons.push("it is the first reading after a restart".to_owned());
+        reasons.push(case_texts::doubt_restart());
     }
     if compared.is_unchanged {
-        reasons.push("it repeats the device's last state".to_owned());
+        reasons.push(case_texts::doubt_unchanged());
     }
     if is_past || behind_us < -CLOCK_AHEAD_US || (has_restarted && behind_us > CLOCK_AHEAD_US) {
         let time = conditions.plan().hours.timestamp(event.event_time_us);
-        reasons.push(format!("the device's clock says {time}"));
+        reasons.push(device_clock_says(time));
     }
     let has_stopped = conditions.has_stopped_clock(&sight);
     if has_stopped {
-        reasons.push("the device's clock has stopped".to_owned());
+        reasons.push(case_texts::doubt_clock_stopped());
     }
     let is_sound = reasons.is_empty();
     if has_results && !has_stopped && (LATE_US..BACKFILL_US).contains(&behind_us) {
         let (hours, minutes) = (behind_us / HOUR_US, behind_us % HOUR_US / MINUTE_US);
-        reasons.push(format!("it came {hours} h {minutes} min late"));
+        reasons.push(case_texts::doubt_late(hours, minutes));
     }
     if reasons.is_empty() {
         return Doubt::Absent;
     }
-    state.monitor.conditions.previous_mut().note_doubt(device, event.event_id, reasons.join(", "));
+    let reason = Text::join(reasons, ", ");
+    state.monitor.conditions.previous_mut().note_doubt(device, event.event_id, reason);
     if is_past {
         Doubt::ClockBehind
     } else if has_stopped {

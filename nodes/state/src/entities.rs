@@ -7,7 +7,7 @@ use features::{Dependency, FeatureView, Store};
 use registers::Rows;
 use schema::derived::CLAIM;
 use schema::table::{Cell, Table};
-use schema::{Chronicle, EntityKind, site};
+use schema::{Chronicle, EntityKind, composite_key, site};
 use scores::{Affected, Cursor};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -54,9 +54,11 @@ impl<'a> Entities<'a> {
     pub fn keys_after(self, kind: EntityKind, cursor: &mut Cursor, limit: usize) -> Vec<String> {
         let mut keys = Vec::new();
         if cursor.row.is_empty() {
-            let slots = (cursor.slots..self.store.entity_count(kind)).take(limit);
-            keys.extend(slots.map(|slot| self.store.key(kind, slot).to_owned()));
-            cursor.slots += keys.len();
+            while keys.len() < limit && cursor.slots < self.store.entity_count(kind) {
+                let key = self.store.key(kind, cursor.slots);
+                keys.extend((!composite_key::is_joined(key)).then(|| key.to_owned()));
+                cursor.slots += 1;
+            }
         }
         let mut fill = |table: &str, last: &mut String, is_listed: &dyn Fn(&str) -> bool| {
             let before = keys.len();

@@ -3,11 +3,14 @@
 
 use super::State;
 use super::attribution::{self, Filing};
+use crate::case_texts;
 use crate::migrate::old;
 use cases::{Hazard, RULES, Raise};
 use registers::Directory;
 use rules::{PlaceId, Sight, Spot, Verdict, What, is_replay};
-use schema::{At, Condition, EntityKind, EventRef, Kind, OUTAGE, RESIDENT_ONLY, Severity, fixed};
+use schema::{
+    At, Condition, EntityKind, EventRef, Kind, OUTAGE, RESIDENT_ONLY, Severity, Text, fixed,
+};
 
 const HOUR_US: i64 = 3_600_000_000;
 
@@ -104,8 +107,8 @@ impl State {
             if let What::Fire { reason, .. } = &mut verdict.what {
                 let (hours, time) =
                     (behind_us / HOUR_US, self.zone().or_utc().text(event.event_time_us));
-                *reason =
-                    format!("{reason}; {time} by its own clock, which is {hours} hours behind");
+                let clock = case_texts::alarm_by_own_clock(time, hours);
+                *reason = Text::join([std::mem::take(reason), clock], "; ");
             }
         }
         self.take_findings(at, verdicts);
@@ -279,7 +282,7 @@ impl State {
         };
         let doubt = self.monitor.conditions.kept().previous.doubt(&devices, &evidence);
         let is_of_reading = matches!(verdict.spot, Spot::Place(_));
-        let reason = cases::with_doubt(&reason, doubt.filter(|_| is_of_reading));
+        let reason = cases::with_doubt(reason, doubt.filter(|_| is_of_reading).cloned());
         let mut devices = self.device_names(&devices);
         match &verdict.spot {
             Spot::Device(slot) => {
@@ -354,7 +357,7 @@ impl State {
             return;
         }
         let (id, cleared) = (open.alert_id.clone(), (Condition::Cleared, self.clock_us));
-        let why = format!("{device} is withdrawn: {health}");
+        let why = case_texts::case_device_withdrawn(device, health);
         self.write_cases(|cases| cases.correct(at, &id, cleared, &why));
     }
 

@@ -23,7 +23,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
     use Command as C;
     match command {
         C::Once { command, .. } => of_command(command, visit),
-        C::StepCase(step) | C::StepSeenCase(step, _) => {
+        C::StepCase(step) => {
             visit(Prose, &mut step.note);
             visit(Prose, &mut step.outcome);
             visit(Label, &mut step.reference);
@@ -36,12 +36,13 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::WithdrawPolicy { reason, .. } => visit(Prose, reason),
         C::Erase(erasure) => visit(Prose, &mut erasure.reason),
         C::StepModel(step) => visit(Prose, &mut step.reason),
+        C::LabelModel(label) => visit(Prose, &mut label.reason),
+        C::ActivateView(step) => visit(Prose, &mut step.reason),
+        C::CorrectEvents(all) => visit(Prose, &mut all.reason),
         C::PushRules(push) => visit(Prose, &mut push.note),
         C::RecordDecision(record) => visit(Prose, &mut record.purpose),
         C::RecordReview(review) => visit(Prose, &mut review.reason),
-        C::RecordOutcome { observed, .. } | C::RecordNamedOutcome { observed, .. } => {
-            visit(Label, &mut observed.source);
-        }
+        C::RecordOutcome { observed, .. } => visit(Label, &mut observed.source),
         C::StepClaim(step) => of_claim(step, visit),
         C::StepCasework(steps) => steps.iter_mut().for_each(|it| of_casework(it, visit)),
         C::StepPayout(step) => of_payout(step, visit),
@@ -64,20 +65,17 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::RecordDeadLetters(_)
         | C::ReportUnreadable(_)
         | C::IngestEvents { .. }
-        | C::IngestSamples { .. }
         | C::IngestAndCapture { .. }
         | C::RecordScores { .. }
         | C::StoreScores(_)
-        | C::StoreScoresWithBases(..)
         | C::RecordServed(_)
+        | C::ReleaseCaptures(_)
         | C::RecordWatch(_)
         | C::Tick
         | C::CheckState { .. }
         | C::ReportState { .. }
         | C::PushModel(_)
-        | C::PushDetector(..)
         | C::ReportModel(_)
-        | C::ReportMeasuredModel(..)
         | C::CompareModel { .. }
         | C::SetLinkage { .. }
         | C::SetRoster { .. }
@@ -97,8 +95,8 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::StepPack(_)
         | C::SealMonth(_)
         | C::RewriteLake { .. }
-        | C::DeclareKind(_)
-        | C::DeclareBodyKind(_)
+        | C::DeclareKind { .. }
+        | C::ChangeKinds(_)
         | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
         | C::SetSampleSummaries(_)
@@ -110,13 +108,7 @@ pub fn of_command(command: &mut Command, visit: Visit<'_>) {
         | C::RecordSourceProgress { .. }
         | C::NoteCovered(_)
         | C::AcknowledgeUncovered { .. }
-        | C::StepVault(_)
-        | C::SetRules(_)
-        | C::RegisterModel(_)
-        | C::ChangeModel(_)
-        | C::ActOnAlert(_)
-        | C::IngestRows(_)
-        | C::FeedRows(_) => {}
+        | C::StepVault(_) => {}
     }
 }
 

@@ -1,15 +1,13 @@
 //! The bytes of [`Command::IngestEvents`](super::Command::IngestEvents) without its texts being copied:
 //! events are the one thing that comes by the hundred thousand.
 
-use super::State;
 use super::command::{COMMAND_VERSION, UnknownCommand};
+use crate::migrate::commands::Number;
 use schema::samples::Samples;
 use schema::{EventRef, varint};
 
-/// The place of `IngestEvents` in the list of commands.
-const INGEST_EVENTS: u8 = 0;
-/// That of `IngestSamples`.
-const INGEST_SAMPLES: u8 = 48;
+const INGEST_EVENTS: u8 = Number::IngestEvents as u8;
+const INGEST_SAMPLES: u8 = Number::IngestSamples as u8;
 
 /// The command that ingests these events.
 pub fn encode(events: &[EventRef<'_>]) -> Vec<u8> {
@@ -183,13 +181,6 @@ impl<'a> Reader<'a> {
         let (bytes, rest) = self.bytes.split_first_chunk()?;
         self.bytes = rest;
         Some(f64::from_le_bytes(*bytes))
-    }
-}
-
-impl State {
-    /// How many events a command brings; nothing where it brings none. What of applying it is decoding.
-    pub fn events_in(command: &[u8]) -> Option<usize> {
-        decode(command)?.ok().map(|events| events.len())
     }
 }
 

@@ -62,7 +62,7 @@ struct Received<'a> {
 impl Received<'_> {
     fn touch(&self, entity: EntityKind, slot: usize) -> Touch {
         let Self { kind, at_us, is_live, .. } = *self;
-        Touch { entity, slot: slot as u32, kind, at_us, is_live }
+        Touch { entity, slot: slot as u32, kind_code: kind.code(), at_us, is_live }
     }
 }
 
@@ -108,6 +108,10 @@ impl State {
                 !old::NO_DEVICE_ALARMS.applies(self.level) || kind.device_alarm().is_none()
             };
             let Some(kind) = known.kind.filter(is_known) else { continue };
+            let is_record = self.features.kinds().fields(kind).is_some();
+            if is_record && super::records::is_of_erased(self, event) {
+                continue;
+            }
             let identity = super::delivery::identify(self, event, kind, known.device);
             let identified = identity.as_ref().map(|it| it.apply(event));
             if let Some(event) = &identified {
@@ -122,12 +126,17 @@ impl State {
                 Admission::New => None,
                 Admission::Conflict(id) => Some(id),
             };
-            let is_copy = super::copies::is_copy(self, event, kind, known.reading);
+            let is_copy = !is_record && super::copies::is_copy(self, event, kind, known.reading);
             let compared =
                 Compared { is_conflict: new_id.is_some(), is_copy, ..Compared::default() };
             let renamed = new_id.as_ref().map(|id| EventRef { event_id: id, ..event.clone() });
             let counted = (renamed.as_ref().unwrap_or(event), kind);
-            let doubt = self.compare_event(at, counted, known.device, compared);
+            let doubt = if is_record {
+                super::records::apply(self, at, counted.0, kind);
+                Doubt::Absent
+            } else {
+                self.compare_event(at, counted, known.device, compared)
+            };
             if !old::FAULTS_OPEN_AFTER_THE_BATCH.applies(self.level) {
                 // A device's fault opens before the next event's case, however the events were batched.
                 self.watch_rows(at);
@@ -141,7 +150,7 @@ impl State {
             self.events_total += 1;
             counts.doubtful += u32::from(doubt.is_doubtful());
             counts.clock_behind += u32::from(doubt == Doubt::ClockBehind);
-            if position >= shown_from {
+            if position >= shown_from && !is_record {
                 self.recent.show(event);
             }
         }
@@ -256,6 +265,9 @@ impl State {
             other => other.as_str(),
         };
         self.write_down(at, (event, value), quality, &hangs);
+        if self.features.kinds().is_category(kind) {
+            super::records::keep_text(self, at, event);
+        }
         doubt
     }
 
@@ -284,7 +296,7 @@ impl State {
         let mut alarm = Pending::of(self, event, kind, from, doubt);
         let is_of_now = alarm.take_if(|it| it.joins_flood(self, at)).is_some()
             || (is_past && self.watch_clock(at, (event, kind), from, doubt == Doubt::ClockBehind));
-        if !is_of_now && effective_time_us(at_us, self.clock_us).1 != Quality::Backfill {
+        if !is_of_now && !rules::is_too_old(&self.monitor.conditions, event, kind, self.clock_us) {
             let at_us = if doubt == Doubt::ClockStopped { self.clock_us } else { at_us };
             self.watch_event(at, (event, seen_as, at_us), from);
         }
@@ -354,7 +366,7 @@ impl State {
             let registers = Directory { rows: &self.registers.rows, store: &self.features };
             let conditions = &mut self.monitor.conditions;
             rules::novelty(conditions, from.device, kind, event, registers);
-            let reason = "the device reported a self-test before it".to_owned();
+            let reason = crate::case_texts::doubt_self_test();
             conditions.previous_mut().note_doubt(from.device, event.event_id, reason);
             self.watch_event(at, (event, kind, at_us), from);
             if let Some(alarm) = Pending::of(self, event, kind, from, Doubt::Noted) {

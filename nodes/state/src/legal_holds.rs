@@ -10,6 +10,14 @@ use registers::imports::{Operation, Step};
 use schema::Refusal;
 use schema::retention::DataKind;
 
+schema::messages! {
+    legal_hold(id, scope): "legal hold {id} on {scope} keeps what this would destroy",
+        zh: "第 {id} 号法律保全期间不能删除。";
+    legal_hold_on_person(id, scope, key) as legal_hold:
+        "legal hold {id} on {scope} keeps the data of {key}: restrict the person until it is released",
+        zh: "第 {id} 号法律保全期间不能删除此人的数据。保全解除之前，请先限制处理。";
+}
+
 /// Refuses a command that would destroy what a hold covers, or takes that part out of it.
 pub(crate) fn enforce(state: &State, command: &mut Command) -> Result<(), Refusal> {
     let of = |key: &str, kind| check(state, |it| is_same(state, it, key), |it| it == kind);
@@ -79,14 +87,10 @@ pub(crate) fn check_erasable(state: &State, key: &str) -> Result<(), Refusal> {
     if !old::NARROW_HOLDS.applies(state.level) {
         concerned.extend(registers::identities::residents_with_contact(state.rows(), key));
     }
-    find(state, |held| concerned.iter().any(|it| is_same(state, held, it)), destroys).map_or(
-        Ok(()),
-        |hold| {
-            Err(Refusal::Precondition(format!(
-                "{hold} keeps the data of {key}: restrict the person until it is released"
-            )))
-        },
-    )
+    let hold = find(state, |held| concerned.iter().any(|it| is_same(state, held, it)), destroys);
+    hold.map_or(Ok(()), |(id, scope)| {
+        Err(Refusal::precondition(legal_hold_on_person(id, scope, key)))
+    })
 }
 
 fn is_same(state: &State, one: &str, other: &str) -> bool {
@@ -98,20 +102,20 @@ fn check(
     person: impl Fn(&str) -> bool,
     kind: impl Fn(DataKind) -> bool,
 ) -> Result<(), Refusal> {
-    let refusal = |hold| Refusal::Precondition(format!("{hold} keeps what this would destroy"));
+    let refusal = |(id, scope)| Refusal::precondition(legal_hold(id, scope));
     find(state, person, kind).map(refusal).map_or(Ok(()), Err)
 }
 
-/// Names the first hold on everything, on such a person or on such a kind.
+/// The id and the scope of the first hold on everything, on such a person or on such a kind.
 fn find(
     state: &State,
     person: impl Fn(&str) -> bool,
     kind: impl Fn(DataKind) -> bool,
-) -> Option<String> {
+) -> Option<(String, String)> {
     let (id, hold) = state.retention.holds.iter().find(|(_, hold)| match &hold.scope {
         HoldScope::Everything => true,
         HoldScope::Kind(held) => kind(*held),
         HoldScope::Person(held) => person(held),
     })?;
-    Some(format!("legal hold {id} on {}", hold.scope))
+    Some((id.to_string(), hold.scope.to_string()))
 }

@@ -4,8 +4,7 @@
 //! whatever a program does otherwise than an older one, in what it stores or in how it decides, has a level,
 //! and begins with the entry by which the nodes agree on that: all of them had said that they understand it.
 
-use super::command::{COMMAND_COUNT, Position, place_of};
-use schema::table::Table;
+use crate::migrate::commands::{Number, number_in};
 use serde::{Deserialize, Serialize};
 
 /// Everything up to a number. Only those of the releases and [`Level::NEWEST`] are read: a node that went on
@@ -56,31 +55,30 @@ impl Level {
     /// What this program understands.
     pub const NEWEST: Self = Self::V2;
 
-    /// Whether every node that agreed on this level knows all columns of a table.
-    pub fn knows_all_of(self, table: &Table) -> bool {
-        table.width_at(self.0) == table.columns.len()
-    }
-
     /// Whether every node that agreed on this level knows a command.
     pub fn allows(self, command: &[u8]) -> bool {
         // What is no command is refused by whoever reads it.
-        place_of(command).is_none_or(|place| first_writing(place).is_some_and(|it| it <= self))
+        number_in(command)
+            .is_none_or(|it| Number::new(it).is_some_and(|it| first_writing(it) <= self))
     }
 
     /// Whether the cluster has made its first agreement, before which only ticks are written.
     pub fn is_writable(self) -> bool {
         self >= Self::V1
     }
+
+    /// Runs `work`, whose messages are made, written and read as this level stores them.
+    pub fn with_texts<T>(self, work: impl FnOnce() -> T) -> T {
+        schema::text::with_plain_texts(crate::migrate::old::STORES_SENTENCES.applies(self), work)
+    }
 }
 
-/// The level from which the command at a position may be written.
-fn first_writing(place: u32) -> Option<Level> {
-    if [Position::Tick, Position::AgreeOn, Position::Found].map(|it| it as u32).contains(&place) {
-        Some(Level::FIRST)
-    } else if place <= Position::SetSampleSummaries as u32 {
-        Some(Level::V1)
-    } else {
-        (place < COMMAND_COUNT).then_some(Level::V2)
+/// The level from which a layout may be written.
+fn first_writing(number: Number) -> Level {
+    match number {
+        Number::Tick | Number::AgreeOn | Number::Found => Level::FIRST,
+        _ if number <= Number::SetSampleSummaries => Level::V1,
+        _ => Level::V2,
     }
 }
 
@@ -92,14 +90,14 @@ mod tests {
 
     #[test]
     fn a_command_that_has_no_level_is_written_by_nobody() {
-        let count = COMMAND_COUNT;
+        let count = (0..128).take_while(|it| Number::new(*it).is_some()).count() as u32;
         let at = |place: u32| {
             let mut bytes = postcard::serialize_with_flavor(&place, vec![COMMAND_VERSION]).unwrap();
             // Empty texts and zeros, whatever it holds.
             bytes.resize(256, 0);
             bytes
         };
-        assert!(Command::decode(&at(count)).is_err(), "the last command has no line in the table");
+        assert!(Command::decode(&at(count)).is_err());
         assert!(!Level::NEWEST.allows(&at(count)) && Level::NEWEST.allows(&at(count - 1)));
     }
 }

@@ -14,7 +14,7 @@ pub fn get<'a>(state: &'a State, list: &str) -> &'a str {
 
 pub(crate) fn set(state: &mut State, list: &str, toml: String) -> Result<(), Refusal> {
     if toml.len() > BYTES_MAX {
-        return Err(Refusal::Invalid(format!(
+        return Err(Refusal::invalid(format!(
             "the answers about one list may have {BYTES_MAX} bytes"
         )));
     }

@@ -42,7 +42,7 @@ impl Once {
             let Some(reply) = self.replies.get_mut(id) else { continue };
             match reply {
                 Reply::Alert(alert) if alert.resident_key == key => {
-                    *reply = Reply::Refused(Refusal::NotFound("the case was erased".to_owned()));
+                    *reply = Reply::Refused(Refusal::not_found("the case was erased"));
                 }
                 Reply::Alert(alert) => alert.erase(key),
                 Reply::Silence(silence) if places.contains(&silence.wanted.key) => {

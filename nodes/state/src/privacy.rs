@@ -7,39 +7,80 @@ use schema::lake::{LakeFile, Seal};
 use schema::personal::{ErasedTexts, Erasure};
 use schema::retention::DataKind;
 use schema::{At, EntityKind, Refusal};
+use scores::ServedScore;
 use std::collections::BTreeSet;
 
 /// Keeps out results that were computed before a restriction or an erasure and arrive after it, and whatever a
 /// legal hold forbids.
 pub(crate) fn withhold(state: &State, command: &mut Command) -> Result<(), Refusal> {
     crate::legal_holds::enforce(state, command)?;
-    let is_erased = |key: &str| state.erasures().get(key).is_some();
-    let entity = match command {
+    let (entity, kind) = match command {
         Command::StoreScores(batch) => {
             let kind = batch.entity_kind;
             batch.scores.retain(|score| !state.is_withheld(kind, &score.entity));
             return Ok(());
         }
-        Command::StoreScoresWithBases(batch, bases) => {
-            let kind = batch.entity_kind;
-            let pairs = std::mem::take(&mut batch.scores).into_iter().zip(std::mem::take(bases));
-            (batch.scores, *bases) =
-                pairs.filter(|(score, _)| !state.is_withheld(kind, &score.entity)).unzip();
-            return Ok(());
-        }
         Command::RecordServed(scores) => {
-            scores.retain(|score| !is_erased(&score.entity));
+            scores.retain_mut(|score| admit_served(state, score));
             return Ok(());
         }
-        Command::RecordDecision(record) => &record.entity,
-        Command::RecordReview(review) => &review.entity,
-        Command::RecordOutcome { observed, .. } | Command::RecordNamedOutcome { observed, .. } => {
-            &observed.entity
+        Command::RecordDecision(it) => (&it.entity, scored_kind(state, &it.model, &it.version)),
+        Command::RecordReview(review) => {
+            // Of a decision that has left the memory the kind is not known.
+            let entries = state.ledger.entries_of(&review.decision_id);
+            let decision = entries.first().and_then(|entry| entry.decision());
+            let kind = decision.map(|it| scored_kind(state, &it.model, &it.version));
+            (&review.entity, kind.unwrap_or(Some(EntityKind::Resident)))
+        }
+        Command::RecordOutcome { observed: it, .. } => {
+            (&it.entity, scored_kind(state, &it.model, &it.version))
         }
         _ => return Ok(()),
     };
-    if is_erased(entity) {
-        return Err(Refusal::Precondition(format!("{entity} is erased")));
+    let is_resident = kind.is_some_and(EntityKind::has_resident_keys)
+        || old::ERASED_KEY_OF_ANY_KIND.applies(state.level);
+    if is_resident && state.erasures().get(entity).is_some() {
+        return Err(Refusal::precondition(format!("{entity} is erased")));
+    }
+    Ok(())
+}
+
+/// `None` for the rows of a declared table, which are of no person even if their keys are equal.
+fn scored_kind(state: &State, model: &str, version: &str) -> Option<EntityKind> {
+    let entity = state.scoring.model(model, version).map_or("", |it| it.entity.as_str());
+    let is_declared = entity.starts_with(schema::site::PREFIX);
+    (!is_declared).then(|| entity.parse().unwrap_or(EntityKind::Resident))
+}
+
+/// Whether a row may be stored. One that was waiting during an erasure loses its inputs if it could be of the person's
+/// home, device or records, to which nothing leads any more.
+fn admit_served(state: &State, score: &mut ServedScore) -> bool {
+    if let Some(inputs) = &score.inputs {
+        let Some(kind) = scored_kind(state, &score.model, &score.version) else { return true };
+        let is_outdated = inputs.read_index < state.erasures().last_index;
+        if is_outdated && kind != EntityKind::Resident && !score.entity.is_empty() {
+            score.inputs = None;
+        }
+    }
+    state.erasures().get(&score.entity).is_none()
+}
+
+/// Restricts a person or lifts it, also under the keys of merged duplicates, which keep their records and scores.
+pub(crate) fn restrict(
+    state: &mut State,
+    at: At,
+    key: &str,
+    lift: bool,
+    actor_and_reason: [&str; 2],
+) -> Result<(), Refusal> {
+    state.subsidies.entitlements.look_at(key, &state.registers.rows);
+    let done = state.write_registers(at, |it| it.restrict(key, lift, actor_and_reason));
+    crate::tasks::pass_to_housemates(state, key);
+    done?;
+    if !old::RESTRICTION_MISSES_DUPLICATES.applies(state.level) {
+        for key in state.registers.imports.duplicates_of(key) {
+            state.write_registers(at, |it| it.restrict(&key, lift, actor_and_reason))?;
+        }
     }
     Ok(())
 }
@@ -55,7 +96,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
         .flat_map(|it| homes.residents_of_dwelling(it))
         .any(|it| it != key && state.lives_here(it))
     {
-        return Err(Refusal::Precondition(format!(
+        return Err(Refusal::precondition(format!(
             "somebody has just moved in with {key}: ask again"
         )));
     }
@@ -107,7 +148,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     }
     state.recent.erase(&measuring);
     // The row of a home or of a declared table may have the person's values too.
-    state.captures = scores::Captures::default();
+    state.captures.forget();
     if let Some(resident) = slot(EntityKind::Resident, &erasure.key) {
         rules::body_sensors::erase_wearer(&mut state.monitor.conditions, resident);
     }
@@ -167,9 +208,11 @@ fn erase_entities(state: &mut State, entities: &[(&str, String)]) {
 
 pub(crate) fn seal_month(state: &mut State, at: At, seal: &Seal) -> Result<(), Refusal> {
     state.seals.seal(at, seal, &mut state.changes)?;
-    // Its files may have been written before an erasure or a deletion.
+    // Its files may have been written before an erasure, a deletion or a correction.
     let deleted = state.retention.last_index(&[DataKind::Readings]);
-    if state.erasures().last_index.max(deleted) >= seal.through.max(1) {
+    if state.erasures().last_index.max(deleted).max(state.corrected.last_index)
+        >= seal.through.max(1)
+    {
         state.registers.forgotten.erasures.lake_due = at.index;
     }
     Ok(())
@@ -183,7 +226,7 @@ pub(crate) fn rewrite_lake(
 ) -> Result<(), Refusal> {
     let erasures = &mut state.registers.forgotten.erasures;
     if due != erasures.lake_due {
-        return Err(Refusal::Precondition("more readings were erased meanwhile".to_owned()));
+        return Err(Refusal::precondition("more readings were erased meanwhile"));
     }
     erasures.lake_changed = at.index;
     match file {

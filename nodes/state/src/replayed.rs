@@ -18,6 +18,8 @@ impl Replayed {
         state.registers.forgotten = live.registers.forgotten.clone();
         state.features.time_zone = live.features.time_zone.clone();
         state.features.kinds_mut().clone_from(live.features.kinds());
+        // The live selections may leave no room for those of a retired view.
+        state.features.kinds_mut().select(&[]);
         state.features.serve(std::iter::once(view));
         Self(state)
     }

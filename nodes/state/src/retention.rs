@@ -207,7 +207,7 @@ pub(crate) fn apply(
     by: &Seen,
 ) -> Result<(), Refusal> {
     if by.who.trim().is_empty() {
-        return Err(Refusal::Invalid("say who orders it, with --actor".to_owned()));
+        return Err(Refusal::invalid("say who orders it, with --actor"));
     }
     let entry = |action: &str, object: String, detail: String| Seen {
         action: action.to_owned(),
@@ -234,7 +234,7 @@ pub(crate) fn apply(
         RetentionStep::Release(id) => {
             check_reason(&by.reason)?;
             let hold = state.retention.holds.remove(&id);
-            let hold = hold.ok_or_else(|| Refusal::NotFound(format!("there is no hold {id}")))?;
+            let hold = hold.ok_or_else(|| Refusal::not_found(format!("there is no hold {id}")))?;
             vec![about("release_hold", id, &hold.scope)]
         }
         RetentionStep::Run { held, rows } => {
@@ -260,10 +260,10 @@ fn set(retention: &mut Retention, kind: DataKind, days: Option<u32>) -> Result<(
     };
     let (minimum, why) = kind.minimum();
     if days < minimum {
-        return Err(Refusal::Invalid(format!("keep {kind} for at least {minimum}d: {why}")));
+        return Err(Refusal::invalid(format!("keep {kind} for at least {minimum}d: {why}")));
     }
     if days > days_of_years(YEARS_MAX) {
-        return Err(Refusal::Invalid(format!("a period is at most {YEARS_MAX}y, or forever")));
+        return Err(Refusal::invalid(format!("a period is at most {YEARS_MAX}y, or forever")));
     }
     retention.days.insert(kind, days);
     Ok(())
@@ -271,7 +271,7 @@ fn set(retention: &mut Retention, kind: DataKind, days: Option<u32>) -> Result<(
 
 fn check_reason(reason: &str) -> Result<(), Refusal> {
     if reason.trim().is_empty() {
-        return Err(Refusal::Invalid("give a reason, such as the number of the order".to_owned()));
+        return Err(Refusal::invalid("give a reason, such as the number of the order"));
     }
     Ok(())
 }
@@ -286,7 +286,7 @@ fn hold(retention: &mut Retention, at: At, scope: &HoldScope, by: &Seen) -> Resu
     }
     if retention.holds.len() >= HOLDS_MAX {
         let text = format!("there are {HOLDS_MAX} holds already; hold a whole kind instead");
-        return Err(Refusal::Exhausted(text));
+        return Err(Refusal::exhausted(text));
     }
     retention.last_hold += 1;
     let (reason, actor) = (by.reason.clone(), by.who.clone());
@@ -304,7 +304,7 @@ fn run(
 ) -> Result<Vec<(DataKind, i64)>, Refusal> {
     let people = state.held_people();
     if !people.iter().eq(held.iter().map(|person| &person.key)) {
-        return Err(Refusal::Precondition("the holds have just changed: run it again".to_owned()));
+        return Err(Refusal::precondition("the holds have just changed: run it again"));
     }
     let mut done = Vec::new();
     for sweep in state.due_sweeps(held).into_iter().filter(|it| rows.contains_key(&it.kind)) {

@@ -5,7 +5,7 @@ use crate::migrate::old;
 use features::{Cancel, HistoryMark, Recorded};
 use schema::samples::{AXES, Samples};
 use schema::table::Cell;
-use schema::{At, DeclaredKind, EntityKind, EventRef, Kind, Refusal, fixed, marks};
+use schema::{At, EntityKind, EventRef, Kind, fixed, marks};
 use scores::ScoreBatch;
 
 /// A device's score in a band of this name has the samples around it recorded.
@@ -150,19 +150,4 @@ pub(crate) fn note_cancel(state: &mut State, at: At, event: &EventRef<'_>) {
         let cancel = Cancel { at_us: event.event_time_us, received_us: at.time_us };
         state.features.samples_mut().marks.add_cancel(slot, cancel);
     }
-}
-
-pub(crate) fn declare_kind(state: &mut State, kind: DeclaredKind) -> Result<(), Refusal> {
-    let row = kind.to_row();
-    state.features.kinds_mut().declare(kind)?;
-    state.changes.upsert_current("event_kind", row);
-    Ok(())
-}
-
-pub(crate) fn declare_body_kind(state: &mut State, kind: DeclaredKind) -> Result<(), Refusal> {
-    let name = kind.name.clone();
-    declare_kind(state, kind)?;
-    state.features.kinds_mut().mark_body(&name);
-    rules::body_sensors::separate_bodies(&mut state.monitor.conditions, state.features.kinds());
-    Ok(())
 }

@@ -3,8 +3,9 @@
 use super::State;
 use super::attribution;
 use super::pauses;
+use crate::case_texts;
 use cases::Raise;
-use schema::{At, EntityKind};
+use schema::{At, EntityKind, Text};
 use scores::{Finding, ScoreBatch, ScoreRecord};
 
 impl State {
@@ -35,7 +36,7 @@ impl State {
         }
         if let Some(of_home) = self.open_case(&raise.kind, &raise.dwelling) {
             let by = format!("{} {}", score.model, score.version);
-            let about = (raise.resident.as_str(), raise.reason.as_str());
+            let about = (raise.resident.as_str(), &raise.reason);
             return self.write_cases(|cases| cases.add_finding(at, &of_home, &by, about));
         }
         pauses::raise_finding(self, at, raise);
@@ -66,9 +67,13 @@ impl State {
             raise.resident = format!("{kind}:{key}");
         }
         raise.devices.extend((kind == EntityKind::Device).then(|| key.to_owned()));
-        let head =
-            format!("{} {key}: {}", batch.entity_name(), raise.reason.trim_end_matches(", band "));
-        raise.reason = [&[head], finding.reasons.as_slice()].concat().join("; ");
+        let value = if score.band.is_empty() {
+            case_texts::score_without_band(format!("{:.4}", score.score))
+        } else {
+            raise.reason
+        };
+        let head = case_texts::score_of_entity(batch.entity_name(), key, value);
+        raise.reason = Text::join([&head].into_iter().chain(&finding.reasons), "; ");
         pauses::raise_finding(self, at, raise);
     }
 
@@ -103,7 +108,7 @@ fn case_of(state: &State, score: &ScoreRecord, dwelling: String, event_us: i64) 
         event_us,
         model: score.model.clone(),
         version: score.version.clone(),
-        reason: format!("score {:.4}, band {}", score.score, score.band),
+        reason: case_texts::score_in_band(format!("{:.4}", score.score), &score.band),
         devices: Vec::new(),
         suppressed_by: String::new(),
     })

@@ -3,7 +3,6 @@
 use crate::State;
 use registry::{Outcome, UNKNOWN_BAND};
 use rules::{Spot, Verdict, What};
-use schema::Kind;
 use schema::calendar::HOUR_US;
 
 /// After so long a silence without a case, a model is no longer believed to be watching.
@@ -29,10 +28,7 @@ pub(crate) fn yields_to_model(state: &mut State, verdict: &Verdict) -> bool {
 
 /// A model takes a flapping sensor for movement, and the rules do not.
 fn has_muted_sensor(state: &State, dwelling: &str) -> bool {
-    let is_muted = |slot| {
-        let kinds = [Kind::Door, Kind::Contact, Kind::Motion, Kind::Bed, Kind::Water];
-        kinds.into_iter().any(|kind| rules::is_muted(&state.monitor.conditions, slot, kind))
-    };
+    let is_muted = |slot| rules::has_muted_movement(&state.monitor.conditions, slot);
     let homes = state.homes();
     homes.devices_of_dwelling(dwelling).filter_map(|it| state.directory().slot_of(it)).any(is_muted)
 }

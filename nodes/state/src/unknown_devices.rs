@@ -10,7 +10,8 @@ pub const UNKNOWN_DEVICES_MAX: usize = 200_000;
 
 /// About how many ids are in memory that are not in the register of devices.
 pub fn unknown_devices(state: &State) -> usize {
-    state.features.entity_count(EntityKind::Device).saturating_sub(state.rows().count("device"))
+    let others = state.rows().count("device") + state.features.composite_key_count();
+    state.features.entity_count(EntityKind::Device).saturating_sub(others)
 }
 
 /// The slot of an event's device, which is made if the bound allows it.

@@ -9,13 +9,12 @@
 
 use claims::{Application, ClaimStep, Grant, Said};
 use entitlements::Matched;
-use payouts::{ANSWERS_MAX, BankLine, BatchState, Done, Form, PayoutStep, Word};
+use payouts::{BatchState, Done, PayoutStep};
 use policies::Date;
 use schema::At;
 use schema::table::encode_row;
 use simulate::{District, Plan};
 use state::{Command, Level, Reply, State};
-use std::time::Duration;
 
 const ROWS_AT_ONCE: usize = 1_000;
 /// What policies read.
@@ -23,28 +22,16 @@ const TABLES: [&str; 6] =
     ["region", "household", "resident", "health_summary", "assessment", "subsidy"];
 const DAY_US: i64 = 86_400_000_000;
 
-/// How long this thread had a core: others take theirs from the clock on the wall.
-fn busy() -> Duration {
-    let said = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
-    let spent = said.split(' ').next().and_then(|spent| spent.parse().ok());
-    Duration::from_nanos(spent.unwrap_or(0))
-}
-
 struct Office {
     state: State,
     now_us: i64,
-    longest: Duration,
-    entries: u32,
 }
 
 impl Office {
     fn says(&mut self, command: &Command) -> Reply {
         let at = At { index: self.state.applied() + 1, term: 1, time_us: self.now_us };
         let bytes = [command.encode()];
-        let begun = busy();
         let said = self.state.apply(at, &bytes).unwrap();
-        self.longest = self.longest.max(busy().saturating_sub(begun));
-        self.entries += 1;
         self.state.take_changes();
         Reply::decode(&said[0]).unwrap()
     }
@@ -53,7 +40,7 @@ impl Office {
         let plan = Plan { people, days: 0, ..Plan::default() };
         let district = District::generate(&plan).unwrap();
         let (state, now_us) = (State::new(), plan.start_us);
-        let mut office = Self { state, now_us, longest: Duration::ZERO, entries: 0 };
+        let mut office = Self { state, now_us };
         office.says(&Command::Found(Level::NEWEST));
         for name in TABLES {
             let rows: Vec<Vec<u8>> =
@@ -79,12 +66,6 @@ impl Office {
             self.says(&Command::Tick);
         }
         panic!("it does not end");
-    }
-
-    fn lap(&mut self, what: &str) {
-        let (longest, entries) =
-            (std::mem::take(&mut self.longest), std::mem::take(&mut self.entries));
-        println!("{what}: {entries} entries, at most {longest:?} each");
     }
 
     fn put_into_force(&mut self, text: String) -> String {
@@ -136,7 +117,7 @@ impl Office {
         let bytes = self.state.to_bytes().unwrap();
         let state = State::from_reader(&mut bytes.as_slice()).unwrap();
         assert!(state.to_bytes().unwrap() == bytes);
-        Self { state, now_us: self.now_us, longest: Duration::ZERO, entries: 0 }
+        Self { state, now_us: self.now_us }
     }
 
     fn is_as(&self, other: &Self) -> bool {
@@ -182,73 +163,4 @@ fn a_large_district_is_worked_off_in_steps_and_a_restored_node_ends_alike() {
     assert!(office.is_as(&other));
     let batch = office.state.subsidies().payouts.batch(&format!("b-{month}")).unwrap();
     assert_eq!(batch.state, BatchState::Drafted);
-}
-
-#[test]
-#[ignore = "a measurement: cargo test -p state --test district -- --ignored --nocapture"]
-fn what_an_entry_costs() {
-    let (mut office, district) = Office::load(20_000);
-    office.lap("rows");
-    let texts: Vec<(String, String)> = district.policies().collect();
-    let mut ids = Vec::new();
-    for (_, text) in texts {
-        ids.push(office.put_into_force(text));
-        office.work_off();
-    }
-    office.lap("41 policies");
-    for _ in 0..70 {
-        office.now_us += DAY_US;
-        office.says(&Command::Tick);
-        office.work_off();
-    }
-    office.lap("70 days");
-    let grants: usize = ids.iter().map(|policy| office.grant_all(policy)).sum();
-    office.lap(&format!("{grants} grants"));
-    for _ in 0..3 {
-        let month = Date::at(office.now_us, &schema::Zone::DEFAULT).month().to_string();
-        pay(&mut office, &month);
-        office.now_us += 30 * DAY_US;
-        office.work_off();
-        office.lap("the first of a month");
-    }
-}
-
-fn pay(office: &mut Office, month: &str) {
-    let batch = format!("b-{month}");
-    let drafted = loop {
-        if let Done::Batch(drafted) = office.draft(month) {
-            break drafted;
-        }
-    };
-    office.lap(&format!("draft of {} in {month}", drafted.lines));
-    let (actor, over_budget) = ("wang".to_owned(), "a test".to_owned());
-    office.payout(PayoutStep::Approve { batch: batch.clone(), actor: actor.clone(), over_budget });
-    office.lap("approve");
-    let form = Form::default();
-    office.payout(PayoutStep::Seal { batch: batch.clone(), actor: actor.clone(), form });
-    office.lap("seal");
-    office.payout(PayoutStep::Send { batch: batch.clone(), actor: actor.clone() });
-    let file: Vec<String> = office.state.subsidies().payouts.file(&batch).unwrap().collect();
-    let lines = (1..).zip(file.iter().skip(1)).map(|(line, text)| BankLine {
-        line,
-        fen: text.trim_end().rsplit(',').next().unwrap().replace('.', "").parse().unwrap(),
-        word: Word::Paid,
-        code: String::new(),
-    });
-    let lines: Vec<BankLine> = lines.collect();
-    for lines in lines.chunks(ANSWERS_MAX) {
-        office.payout(PayoutStep::Answer { batch: batch.clone(), lines: lines.to_vec() });
-    }
-    office.lap("answers");
-    let tally = office.state.subsidies().payouts.batch(&batch).unwrap().paid;
-    let (release, statement, differences) = (tally, tally, Vec::new());
-    office.payout(PayoutStep::Reconcile {
-        batch: batch.clone(),
-        actor: actor.clone(),
-        release,
-        statement,
-        differences,
-    });
-    office.payout(PayoutStep::Close { batch, actor });
-    office.lap("reconcile and close");
 }

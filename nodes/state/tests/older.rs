@@ -49,6 +49,30 @@ fn a_released_state_with_sections_round_trips_and_upgrades() {
 }
 
 #[test]
+fn an_import_and_its_identities_are_stored_by_the_names_of_their_fields() {
+    use registers::identities::SealedIdentity;
+    use registers::imports::{Header, Operation, Outcome, Step};
+    let mut state = State::founded();
+    let mut step = |step| match apply(&mut state, &Command::StepImport(Box::new(step))) {
+        Reply::Import(outcome) => outcome,
+        other => panic!("{other:?}"),
+    };
+    let begun = step(Step::Begin { header: Header::default(), generation: 0 });
+    let Outcome::Begun(id) = begun else { panic!("{begun:?}") };
+    let entry = SealedIdentity::new("r1", &[[1; 4], [2; 4]], b"sealed");
+    step(Step::Write { id, operation: Operation::Identities(vec![entry.clone()]) });
+    let bytes = state.to_bytes().unwrap();
+    for field in ["destroyed_index", "id_floor", "outcomes_said", "door_nights"] {
+        assert!(bytes.windows(field.len()).any(|it| it == field.as_bytes()), "{field}");
+    }
+    let mut again = State::from_reader(&mut bytes.as_slice()).unwrap();
+    assert!(again.to_bytes().unwrap() == bytes);
+    assert_eq!(again.registers().identities.tagged([2; 4]).collect::<Vec<_>>(), [&entry]);
+    apply(&mut again, &Command::StepImport(Box::new(Step::Undo { id })));
+    assert_eq!(again.registers().identities.get("r1"), None, "its journal was stored");
+}
+
+#[test]
 fn what_is_new_is_written_from_the_entry_on_by_which_all_agree() {
     let mut state = State::from_reader(&mut stored().as_slice()).unwrap();
     apply(&mut state, &Command::Tick);
@@ -87,6 +111,20 @@ fn rules_that_nobody_has_edited_follow_the_program() {
         assert_eq!(upgraded(Some(&pushed)), Rules { version: 8, ..Rules::default() });
         let own = Rules { bed_word_s: 7_200, ..pushed };
         assert_eq!(upgraded(Some(&own)), own);
+    }
+}
+
+#[test]
+fn a_sentence_that_looks_like_a_message_stays_as_it_came() {
+    let error = schema::text::shared::doubtful("x").encode();
+    let source = registers::SourceState { error: error.as_str().into(), ..Default::default() };
+    let command = Command::RecordSource { name: "s".to_owned(), state: Box::new(source) };
+    for level in [Level::V1, Level::V2] {
+        let mut state = State::new();
+        apply(&mut state, &Command::Found(level));
+        level.with_texts(|| apply(&mut state, &command));
+        let again = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+        assert_eq!(again.registers().sources.get("s").error.as_str(), error, "{level:?}");
     }
 }
 

@@ -170,6 +170,16 @@ fn the_log_of_1_1_replays_to_its_snapshots() {
 }
 
 #[test]
+fn the_commands_of_1_1_are_written_as_it_wrote_them() {
+    for Entry { at, commands } in cluster("0eb85b17").log {
+        for bytes in commands {
+            let again = Level::V1.with_texts(|| Command::decode(&bytes).unwrap().encode());
+            assert!(again == bytes, "entry {}, which begins {:?}", at.index, bytes.get(..24));
+        }
+    }
+}
+
+#[test]
 fn a_payout_after_a_snapshot_replays_to_what_the_release_stored() {
     let is_payout = |bytes: &Vec<u8>| match Command::decode(bytes).unwrap() {
         Command::Once { command, .. } => matches!(*command, Command::StepPayout(_)),

@@ -274,7 +274,7 @@ fn any_step() -> impl Strategy<Value = Command> {
             if number == 2 {
                 let notice_id = format!("{alert_id}.2.centre");
                 let provider_id = (into % 2 == 0).then(String::new);
-                let error = String::new();
+                let error = schema::Text::default();
                 let delivery = Delivery { notice_id, attempt: 1, provider_id, error };
                 return Command::RecordDeliveries(vec![delivery]);
             }

@@ -27,6 +27,12 @@ fn retire(name: &str, version: u32) -> Command {
     Command::RetireView { name: name.to_owned(), version, actor: "ann".to_owned() }
 }
 
+fn activate_view(version: u32, actor: &str) -> Command {
+    let (name, actor, reason) = ("night".to_owned(), actor.to_owned(), String::new());
+    let step = scores::ViewActivation { name, version, actor, reason, four_eyes: true };
+    Command::ActivateView(Box::new(step))
+}
+
 fn refused(reply: Reply) -> String {
     let Reply::Refused(refusal) = reply else { panic!("taken: {reply:?}") };
     let said = refusal.to_string();
@@ -160,13 +166,14 @@ fn a_version_never_changes_and_a_refusal_says_what_to_do() {
     assert!(refused(apply(&mut state, 13, NOW_US, &push(&wrong))).contains("feature unrest"));
     let second = other.replace("version = 1", "version = 2");
     assert_eq!(apply(&mut state, 14, NOW_US, &push(&second)), Reply::Done);
+    assert_eq!(apply(&mut state, 15, NOW_US, &activate_view(2, "li")), Reply::Done);
     assert_eq!(state.scoring().views.current("night").unwrap().version(), 2);
     let named = |text: &str| state.scoring().views.named(text).map(|view| view.version());
     assert_eq!(["night", "night@1", "night@v1", "night@2"].map(named), [2, 1, 1, 2].map(Some));
     assert_eq!(["night@3", "night@", "night@one", "day@1"].map(named), [None; 4]);
-    assert_eq!(apply(&mut state, 15, NOW_US, &retire("night", 2)), Reply::Done);
+    assert_eq!(apply(&mut state, 16, NOW_US, &retire("night", 2)), Reply::Done);
     assert_eq!(state.scoring().views.current("night").unwrap().version(), 1);
-    assert!(refused(apply(&mut state, 16, NOW_US, &retire("day", 1))).contains("hearth view list"));
+    assert!(refused(apply(&mut state, 17, NOW_US, &retire("day", 1))).contains("hearth view list"));
     let known: Vec<_> =
         state.scoring().views.versions("night").map(|each| each.record.retired).collect();
     assert_eq!(known, [false, true]);
@@ -187,7 +194,7 @@ fn push_model(name: &str) -> Command {
         author: "ann".to_owned(),
     };
     let gates = registry::Gates::default();
-    Command::PushModel(Box::new(ModelPush { record, gates }))
+    Command::PushModel(Box::new(ModelPush { record, gates, pinned_view: None }))
 }
 
 /// The commands that push, validate, approve and activate version 1 of a model.
@@ -254,11 +261,10 @@ fn a_footprint_is_stored_with_its_version() {
     apply(&mut state, 2, NOW_US, &push(NIGHT));
     let footprint =
         registry::Footprint { load_bytes: 7, batch_ms: 3, ..registry::Footprint::default() };
-    for (index, command) in (3..).zip(activation("sleep")) {
-        let command = match command {
-            Command::ReportModel(report) => Command::ReportMeasuredModel(report, footprint),
-            other => other,
-        };
+    for (index, mut command) in (3..).zip(activation("sleep")) {
+        if let Command::ReportModel(report) = &mut command {
+            report.verdict.footprint = Some(footprint);
+        }
         assert_eq!(apply(&mut state, index, NOW_US, &command), Reply::Done);
     }
     assert_eq!(restored(&state).scoring().registry.footprints(), [("sleep", "1", 1, footprint)]);
@@ -279,6 +285,106 @@ fn a_version_that_a_model_reads_stays() {
     assert!(said.contains("is read by model unrest 1: retire that first"), "{said}");
     assert_eq!(apply(&mut state, 14, NOW_US, &retire("night", 2)), Reply::Done);
     assert_eq!(bound(&restored(&state)), 1);
+}
+
+fn next(state: &mut State, command: &Command) -> Reply {
+    let index = state.applied() + 1;
+    apply(state, index, NOW_US, command)
+}
+
+fn push_night(state: &mut State, version: u32) {
+    let text = NIGHT.replace("version = 1", &format!("version = {version}"));
+    assert_eq!(next(state, &push(&text)), Reply::Done);
+}
+
+/// The states of the versions of `night`, after a snapshot.
+fn states(state: &State) -> Vec<&'static str> {
+    let state = restored(state);
+    let scoring = state.scoring();
+    scoring.views.versions("night").map(|known| scoring.view_state(known)).collect()
+}
+
+#[test]
+fn a_changed_view_waits_for_a_second_person() {
+    let mut state = home();
+    push_night(&mut state, 1);
+    push_night(&mut state, 2);
+    assert_eq!(states(&state), ["current", "waiting"]);
+    assert!(refused(next(&mut state, &activate_view(2, "ann"))).contains("another person"));
+    assert_eq!(next(&mut state, &push_model("unrest")), Reply::Done);
+    assert_eq!(state.scoring().views.of_model("night", "unrest", "1").unwrap().version(), 1);
+    next(&mut state, &activate_view(2, "li"));
+    assert_eq!(states(&state), ["in_force", "current"]);
+    next(&mut state, &activate_view(1, "ann"));
+    assert_eq!(states(&state), ["current", "in_force"]);
+    refused(next(&mut state, &activate_view(3, "li")));
+}
+
+#[test]
+fn retiring_a_view_does_not_spare_its_successor_the_activation() {
+    let mut state = home();
+    push_night(&mut state, 1);
+    next(&mut state, &retire("night", 1));
+    push_night(&mut state, 2);
+    assert_eq!(states(&state), ["retired", "waiting"]);
+    assert_eq!(state.scoring().views.entity_of("night"), Some(EntityKind::Resident));
+}
+
+#[test]
+fn a_view_that_was_pushed_before_the_upgrade_is_current() {
+    let mut state = State::new();
+    next(&mut state, &Command::AgreeOn(Level::V1));
+    push_night(&mut state, 1);
+    push_night(&mut state, 2);
+    next(&mut state, &Command::AgreeOn(Level::NEWEST));
+    push_night(&mut state, 3);
+    assert_eq!(states(&state), ["in_force", "current", "waiting"]);
+}
+
+#[test]
+fn only_a_view_that_came_in_a_package_is_activated_with_its_model() {
+    for (is_new, expected) in [(true, ["in_force", "current"]), (false, ["current", "waiting"])] {
+        let mut state = home();
+        push_night(&mut state, 1);
+        push_night(&mut state, 2);
+        for mut command in activation("sleep") {
+            assert_eq!(states(&state), ["current", "waiting"]);
+            if let Command::PushModel(push) = &mut command {
+                push.pinned_view = Some(scores::PinnedView { version: 2, is_new });
+            }
+            assert_eq!(next(&mut state, &command), Reply::Done);
+        }
+        assert_eq!(states(&state), expected);
+        assert_eq!(state.scoring().views.of_model("night", "sleep", "1").unwrap().version(), 2);
+    }
+}
+
+#[test]
+fn tags_and_aliases_are_checked_and_stored() {
+    let label = |label| {
+        let (name, version, actor) = ("sleep".to_owned(), "1".to_owned(), "li".to_owned());
+        let change = scores::ModelLabel { name, version, label, actor, reason: String::new() };
+        Command::LabelModel(Box::new(change))
+    };
+    let alias = |name: &str| label(scores::Label::Alias(name.to_owned()));
+    let tag =
+        |key: &str, value: &str| label(scores::Label::Tags([(key.into(), value.into())].into()));
+    let mut state = home();
+    push_night(&mut state, 1);
+    for (step, command) in activation("sleep").enumerate() {
+        // The third is the approval.
+        assert_eq!(next(&mut state, &alias("champion")) == Reply::Done, step > 2);
+        next(&mut state, &command);
+    }
+    for wrong in [alias("2"), alias("a b"), tag("", "x"), tag("run_id", &"x".repeat(2_000))] {
+        refused(next(&mut state, &wrong));
+    }
+    let taken = (0..40).filter(|at| next(&mut state, &tag(&format!("k{at}"), "v")) == Reply::Done);
+    assert_eq!(taken.count(), 32);
+    assert_eq!(next(&mut state, &tag("k0", "")), Reply::Done);
+    let state = restored(&state);
+    assert_eq!(state.scoring().registry.resolve("sleep", "champion").unwrap().tags.len(), 31);
+    assert_eq!(state.scoring().alias_rows(), [["sleep", "champion", "1"].map(Cell::text)]);
 }
 
 #[test]

@@ -9,6 +9,7 @@ DIRECT = {
     "authorization/src/write_scope/mod.rs": "is the check",
     "authorization/src/audit.rs": "the node's own record of calls",
     "inference/src/served.rs": "the node's own record of scores",
+    "inference/src/scoring/recovery.rs": "has no caller",
     "accounts/src/uses.rs": "the node's own record of sessions",
     "ingest/src/dead_letters.rs": "the node's own record of rejected input",
     "ingest/src/events/mqtt.rs": "has no caller",

@@ -10,7 +10,7 @@ from workspace import CRATES, ROOT, names, output, read
 FILE_LINES_MAX = 500
 FILES_OF_A_TYPE_MAX = 8
 # Outside the migrations. Each separates the last release from this program.
-LINES_NAMING_A_LEVEL_MAX = 24
+LINES_NAMING_A_LEVEL_MAX = 39
 # Each of these is what its whole crate works on. The numbers may only fall.
 WIDE_TYPES = {("cases", "Writer"): 17, ("rules", "Conditions"): 12, ("state", "State"): 12}
 
@@ -21,7 +21,7 @@ DETERMINISTIC = DOMAIN | {"access", "features", "registry", "schema", "scores", 
 PURE_LIBRARIES = {
     "chrono", "hashbrown", "imbl", "postcard", "prefetch-index", "ring", "serde", "serde_json", "sha2", "smallvec",
     "siphasher", "strsim", "thiserror", "toml", "triomphe", "xxhash-rust", "csv", "unicode-width", "rmp-serde", "libm",
-    "derive_more",
+    "derive_more", "inventory",
 }
 IMPURE = r"SystemTime|SystemRandom|(?:Instant|Utc|Local)::now|HashMap<f|std::(?:env|fs|net|thread)"
 

@@ -63,7 +63,7 @@ struct Follower<S> {
 }
 
 impl<S: Stream<Item = Request> + Unpin> Follower<S> {
-    /// Returns the newest request that it has drawn, because openraft dates a follower's reply by that one.
+    /// Skips only requests without entries, and returns the newest one that it has drawn.
     async fn next(&mut self) -> Option<Request> {
         let mut request = self.input.next().await?;
         while request.leader_commit > self.announced {

@@ -23,6 +23,10 @@ use crate::types::Types;
 /// A transfer without progress for so long is given up.
 pub(super) const STALL: Duration = Duration::from_secs(30);
 
+/// Unanswered requests to one follower: the next one is there when it has flushed. Further entries wait and then
+/// share a request and a flush.
+const APPENDS_IN_FLIGHT: usize = 2;
+
 type Answer = Result<AppendResult<Types>, RPCError<Types>>;
 
 /// Answers that are outstanding on one stream.
@@ -65,11 +69,9 @@ where
     let Some(first) = input.next().await else {
         return Ok(Box::pin(futures::stream::empty()));
     };
-    // One request at a time: the core takes an answer for one to every request after it that ends at
-    // the same entry, an empty one for the most part, and dates the follower's word by the last of
-    // them. A leader that was cut off would then believe that a quorum has heard it just now, and
-    // answer a linearizable read from an old state.
-    let answered = Arc::new(Semaphore::new(0));
+    // The core dates an answer by the earliest request that ends at the same entry, so no answer
+    // makes a follower's word look newer than it is. The first request has gone without a permit.
+    let answered = Arc::new(Semaphore::new(APPENDS_IN_FLIGHT - 1));
     let next = futures::stream::unfold((input, answered.clone()), |(mut input, answered)| async {
         answered.acquire().await.ok()?.forget();
         let request = input.next().await?;

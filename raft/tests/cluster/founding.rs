@@ -90,7 +90,7 @@ async fn a_new_group_goes_on_from_the_state_of_an_old_one() {
     }
     assert!(group.raft(leader).status().term > at.term);
     assert_eq!(group.raft(leader).status().identity, None, "the old one is not inherited");
-    group.raft(leader).require_identity().await.unwrap();
+    group.raft(leader).ensure_identity().await.unwrap();
     group.settle().await;
     let identity = group.raft(leader).status().identity;
     assert!(identity.is_some());

@@ -27,7 +27,7 @@ const WARM_UP: usize = 14;
 const ERRORS: usize = 180;
 /// One day in ten lies below the interval, one above.
 const TAIL: f64 = 0.1;
-/// Errors that come in long runs are few independent ones, and understate the next. Chosen on the benchmark.
+/// Errors that come in long runs are few independent ones, and understate the next. Chosen on public daily series.
 const WIDENING: f64 = 0.35;
 /// A yearly season is used if it cuts the squared error to this share.
 const SEASON_ERROR_MAX: f64 = 0.9;

@@ -7,7 +7,7 @@ use crate::by_address::{AddressParts, names_place};
 use registers::FrozenRows;
 use replica::identities::Vault;
 use schema::dictionary::plain;
-use schema::{Cells, Key, RowSource as _, civil};
+use schema::{Cells, Key, RowSource as _, Text, civil};
 use state::State;
 use std::collections::BTreeSet;
 
@@ -35,6 +35,13 @@ enum Word {
     Regions(BTreeSet<String>),
 }
 
+schema::messages! {
+    search_words(max): "write a key, or up to {max} words: a name, a building, a room, a street",
+        zh: "请输入编号，或姓名、楼栋、房号、街道等，最多 {max} 个词。";
+    search_too_wide(): "a street has many people: write a name, a building or a room too",
+        zh: "范围太大，请再输入姓名、楼栋或房号。";
+}
+
 /// Who may be meant, as the registers were a moment ago.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
@@ -49,12 +56,10 @@ pub struct Search {
 
 impl Search {
     /// Looks for everybody whom the words may mean. The error says what else to write.
-    pub fn new(question: &str, rows: &FrozenRows) -> Result<Self, String> {
+    pub fn new(question: &str, rows: &FrozenRows) -> Result<Self, Text> {
         let words = split(question);
         if words.is_empty() || words.len() > WORDS_MAX {
-            return Err(format!(
-                "write a key, or up to {WORDS_MAX} words: a name, a building, a room, a street"
-            ));
+            return Err(search_words(WORDS_MAX));
         }
         let words: Vec<Word> = words.iter().map(|word| Word::read(word, rows)).collect();
         let is_home = |word: &Word| matches!(word, Word::Buildings(_) | Word::Room(_));
@@ -64,9 +69,7 @@ impl Search {
         } else if search.words.iter().any(|word| matches!(word, Word::Name(_))) {
             search.people = walk(rows, "resident", |cells| search.is_named(cells));
         } else {
-            return Err(
-                "a street has many people: write a name, a building or a room too".to_owned()
-            );
+            return Err(search_too_wide());
         }
         Ok(search)
     }

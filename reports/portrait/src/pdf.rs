@@ -1,4 +1,4 @@
-//! A sheet or letters on A4 pages.
+//! Sheets or letters on A4 pages.
 
 use crate::sheet::{Line, Part, Sheet};
 use reports::Language;
@@ -72,6 +72,15 @@ impl Page {
 
 impl Sheet {
     pub fn pdf(&self) -> Result<Vec<u8>, FontError> {
+        Self::pdf_of(&self.title, std::slice::from_ref(self))
+    }
+
+    /// One file with a page for each sheet, and its font embedded once.
+    pub fn pdf_of(title: &str, sheets: &[Self]) -> Result<Vec<u8>, FontError> {
+        pdf(title, sheets.iter().map(Self::page).collect(), Fonts::installed()?)
+    }
+
+    fn page(&self) -> Drawing {
         let mut page = Page::new();
         let room = WIDTH - 2.0 * MARGIN;
         let mut top = HEIGHT - MARGIN - TITLE_SIZE;
@@ -97,7 +106,7 @@ impl Sheet {
             page.write(&note, (MARGIN, MARGIN + 2.0), SIZE);
         }
         page.write(&self.foot, (MARGIN, MARGIN - 8.0), SIZE - 1.0);
-        pdf(&self.title, vec![page.drawing], Fonts::installed()?)
+        page.drawing
     }
 }
 
@@ -171,6 +180,9 @@ mod tests {
         let lowest = text.lines().filter_map(|line| line.strip_suffix(" Tm"));
         let lowest = lowest.filter_map(|at| at.rsplit(' ').next()?.parse::<f64>().ok());
         assert!((HEIGHT - MARGIN..HEIGHT - 10.0).contains(&lowest.fold(0.0, f64::max)));
+        let many = Sheet::pdf_of("名单", &vec![sheet.clone(); 100]).unwrap();
+        assert!(String::from_utf8_lossy(&many).contains("/Count 100"));
+        assert!(many.len() < pdf.len() + 100 * 3_000, "{} bytes", many.len());
         let english = Sheet { language: Language::En, ..sheet }.pdf().unwrap();
         assert!(String::from_utf8_lossy(&english).contains("more lines do not fit"));
     }

@@ -72,6 +72,9 @@ fn values(table: &SiteTable, column: &SiteColumn, stored: &[Row], zone: &Zone) -
 
 fn text(column: &SiteColumn, row: &Row, zone: &Zone) -> Option<String> {
     Some(match column.kind.typed(row.get(column.kind.position())?.into()) {
+        CellRef::Text(_) if matches!(column.kind, schema::site::ValueType::Vector(_)) => {
+            return None;
+        }
         CellRef::Text(text) => text.to_owned(),
         CellRef::Bool(truth) => truth.to_string(),
         CellRef::Date(day) => {

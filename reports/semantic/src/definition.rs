@@ -134,7 +134,7 @@ impl Dimension {
             .codes
         {
             if self.values.iter().all(|it| it.0 != code.value) {
-                self.values.push((code.value.clone(), Words::new(&code.words.zh, &code.words.en)));
+                self.values.push((code.value.clone(), code.words.clone()));
             }
         }
         Ok(())

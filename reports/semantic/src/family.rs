@@ -3,7 +3,7 @@
 use crate::definition::Form;
 use crate::lexer::join;
 use crate::model::Timing;
-use crate::{Axis, Comparison, Error, Family, Line, Model, Query, Shape, Words};
+use crate::{Axis, Column, Comparison, Error, Family, Line, Model, Query, Shape, Words};
 
 const ALL_COMPARISONS: [Comparison; 3] =
     [Comparison::Previous, Comparison::LastYear, Comparison::Target];
@@ -101,9 +101,25 @@ impl Model {
         inputs.filter_map(|it| it.split_whitespace().next()).map(str::to_owned).collect()
     }
 
+    /// The columns of a query of all of a family's measures, by every dimension that they share.
+    pub fn family_columns(&self, family: &Family) -> Vec<Column> {
+        let each: Vec<_> = family.measures.iter().map(|name| self.dimensions_of(name)).collect();
+        let shared = self
+            .dimensions()
+            .keys()
+            .filter(|name| each.iter().all(|it| it.contains(&name.as_str())));
+        let (measures, by) = (family.measures.clone(), shared.cloned().collect());
+        self.columns(&self.spec(Query { measures, by, ..Query::default() }))
+    }
+
+    /// Whether all of a family's measures can be grouped by region.
+    pub fn has_region(&self, family: &Family) -> bool {
+        self.bases(&family.measures).iter().all(|it| it.fact.region.is_some())
+    }
+
     fn default_shapes(&self, family: &Family) -> Vec<Shape> {
         let bases = self.bases(&family.measures);
-        let has_region = bases.iter().all(|it| it.fact.region.is_some());
+        let has_region = self.has_region(family);
         let has_history = bases.iter().all(|it| it.timing() != Timing::Current);
         let shapes = [
             (Shape::Summary, true),

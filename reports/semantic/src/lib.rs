@@ -11,7 +11,6 @@ mod normal;
 mod query;
 mod scope;
 mod validate;
-mod words;
 
 pub use compile::{Check, Column, Disclosure, Statement};
 pub use definition::{
@@ -25,4 +24,4 @@ pub use normal::normal_statement;
 pub use query::{
     ARGUMENTS, Axis, Comparison, Filter, LEVELS, PERIODS, PERIODS_MAX, Query, expand_dates,
 };
-pub use words::{Language, Words};
+pub use schema::dictionary::{Language, Words};

@@ -43,10 +43,7 @@ impl Model {
             return Err(format!("a file may have {FILE_BYTES_MAX} bytes, it has {}", text.len()));
         }
         let text = text.trim_start_matches('\u{feff}');
-        let mut new: Definitions = toml::from_str(text).map_err(|error| {
-            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-            format!("line {}: {}", before.split('\n').count(), error.message())
-        })?;
+        let mut new: Definitions = schema::text::from_toml(text).map_err(|why| why.to_string())?;
         for (name, dimension) in &mut new.dimension {
             dimension.complete(name).map_err(|reason| format!("dimension `{name}`: {reason}"))?;
         }
@@ -119,7 +116,8 @@ impl Model {
         bases.collect()
     }
 
-    pub(crate) fn has_flow(&self, measure: &str) -> bool {
+    /// Whether a measure, or a part of it, counts what happened over a span of days.
+    pub fn has_flow(&self, measure: &str) -> bool {
         self.bases(&[measure]).iter().any(Base::is_flow)
     }
 

@@ -41,6 +41,8 @@ pub struct Filter {
     pub dimension: String,
     pub values: Vec<String>,
     pub negated: bool,
+    /// Rows whose value is unknown pass `!=`, but not `<>`.
+    pub keeps_unknown: bool,
 }
 
 /// The periods of a result, which end with `$until`.
@@ -160,13 +162,14 @@ fn first_and_last_day(text: &str) -> Option<[String; 2]> {
 
 impl Filter {
     fn parse(text: &str) -> Result<Self, String> {
-        let (name, values) = text.split_once('=').unwrap_or_default();
-        let values = split(values, &['|']);
+        let (name, rest) = text.split_at(text.find(['=', '!', '<']).unwrap_or(text.len()));
+        let signed = |sign| Some((sign, split(rest.strip_prefix(sign)?, &['|'])));
+        let (sign, values) = ["=", "!=", "<>"].into_iter().find_map(signed).unwrap_or_default();
         if values.is_empty() {
             return Err(format!("a filter is `dimension=a|b` or `dimension!=a`, not `{text}`"));
         }
-        let dimension = name.strip_suffix('!').unwrap_or(name).trim().to_owned();
-        Ok(Self { dimension, values, negated: name.ends_with('!') })
+        let dimension = name.trim().to_owned();
+        Ok(Self { dimension, values, negated: sign != "=", keeps_unknown: sign == "!=" })
     }
 }
 

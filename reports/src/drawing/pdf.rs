@@ -5,9 +5,11 @@
 
 use super::embed::{Subset, write_viewers_font};
 use super::{Anchor, Colour, Drawing, FontError, Fonts, MUTED, Pen, Point, Shape, Style, width};
+use flate2::{Compression, write::ZlibEncoder};
 use pdf_writer::types::{LineCapStyle, LineJoinStyle, TextRenderingMode};
-use pdf_writer::{Content, Finish as _, Name, Pdf, Rect, Ref, Str, TextStr};
+use pdf_writer::{Content, Filter, Finish as _, Name, Pdf, Rect, Ref, Str, TextStr};
 use std::collections::BTreeSet;
+use std::io::Write as _;
 
 /// The media type.
 pub const PDF: &str = "application/pdf";
@@ -15,6 +17,8 @@ pub const PDF: &str = "application/pdf";
 pub const A4: Point = (595.0, 842.0);
 /// The most missing characters that one page names.
 const NAMED_MAX: usize = 12;
+/// A longer file has its pages compressed. A short one stays searchable as text.
+const PLAIN_PAGES_MAX: usize = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Face {
@@ -45,7 +49,7 @@ pub fn pdf(title: &str, pages: Vec<Drawing>, fonts: &Fonts) -> Result<Vec<u8>, F
         used: BTreeSet::new(),
         missing: BTreeSet::new(),
     };
-    let mut kids = Vec::new();
+    let (mut kids, is_long) = (Vec::new(), pages.len() > PLAIN_PAGES_MAX);
     for drawing in pages {
         let (id, stream) = (next.bump(), next.bump());
         let size = Rect::new(0.0, 0.0, short(drawing.width), short(drawing.height));
@@ -54,7 +58,12 @@ pub fn pdf(title: &str, pages: Vec<Drawing>, fonts: &Fonts) -> Result<Vec<u8>, F
             .parent(tree)
             .contents(stream)
             .pair(Name(b"Resources"), resources);
-        pdf.stream(stream, &writer.page(&drawing));
+        let content = writer.page(&drawing);
+        if is_long && let Ok(compressed) = compressed(&content) {
+            pdf.stream(stream, &compressed).filter(Filter::FlateDecode);
+        } else {
+            pdf.stream(stream, &content);
+        }
         kids.push(id);
     }
     pdf.pages(tree).count(kids.len() as i32).kids(kids);
@@ -74,6 +83,12 @@ pub fn pdf(title: &str, pages: Vec<Drawing>, fonts: &Fonts) -> Result<Vec<u8>, F
     let names = names.iter().map(|(name, id)| (Name(name.as_bytes()), *id));
     pdf.indirect(resources).dict().insert(Name(b"Font")).dict().pairs(names);
     Ok(pdf.finish())
+}
+
+fn compressed(content: &[u8]) -> std::io::Result<Vec<u8>> {
+    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(content)?;
+    encoder.finish()
 }
 
 struct Writer<'a> {

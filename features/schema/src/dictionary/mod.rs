@@ -6,30 +6,23 @@
 //! is, and whose the rows are.
 
 mod classes;
+mod language;
 mod lines;
 mod plain;
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use serde::Deserialize;
-
 use crate::table::Table;
+use crate::text::{Text, values};
 pub use classes::{Belongs, Owner, belonging, class, is_classed};
+pub use language::{Language, Words};
 pub use plain::{clean, plain, truth};
 
 /// So many codes are written out in a remark; of a longer list its standard is named.
 const CODES_SHOWN: usize = 30;
 
 static DICTIONARY: LazyLock<lines::Dictionary> = LazyLock::new(lines::read);
-
-/// One thing in two languages.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Words {
-    pub zh: String,
-    pub en: String,
-}
 
 /// A value that a column holds.
 #[derive(Clone, Debug)]
@@ -99,7 +92,7 @@ pub fn column_of(table: &'static Table, heading: &str) -> Option<usize> {
 
 /// A word of a coded column as its code. `Ok(None)` where the column has no codes, or more than those that are
 /// known here: the word stands for itself. The error names the known codes.
-pub fn code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static str>, String> {
+pub fn code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static str>, Text> {
     let Some(known) = column(table, name).filter(|known| !known.codes.is_empty()) else {
         return Ok(None);
     };
@@ -113,11 +106,11 @@ pub fn code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static st
     let codes = known.codes.iter().filter(|code| !code.value.is_empty());
     let codes: Vec<String> =
         codes.map(|code| format!("{} {}", code.value, code.words.zh)).collect();
-    Err(format!("{name} {word:?}: write one of {}", codes.join(", ")))
+    Err(values::code_unknown(name, word, codes.join(", ")))
 }
 
 /// [`code_of`] for incoming rows: it also knows `aliases.toml`, and `81.0` as data frames write 81. Not for `apply`.
-pub fn input_code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static str>, String> {
+pub fn input_code_of(table: &str, name: &str, word: &str) -> Result<Option<&'static str>, Text> {
     let word = word.strip_suffix(".0").filter(|whole| whole.parse::<u8>().is_ok()).unwrap_or(word);
     match column(table, name).and_then(|known| known.aliases.get(&plain(word))) {
         Some(code) => Ok(Some(code.as_str())),
@@ -151,12 +144,6 @@ pub fn table_remark(name: &str) -> Option<String> {
 /// A column as SQL describes it: `性别 · sex; F 女 female, M 男 male (GB/T 2261.1-2003)`.
 pub fn column_remark(table: &str, name: &str) -> Option<String> {
     column(table, name).map(Described::remark)
-}
-
-impl Words {
-    fn both(&self) -> String {
-        format!("{} · {}", self.zh, self.en)
-    }
 }
 
 impl Described {

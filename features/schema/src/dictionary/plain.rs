@@ -17,8 +17,16 @@ fn half_width(letter: char) -> char {
     }
 }
 
+/// Such a text has nothing invisible and nothing of full width, and most cells of a load are such.
+fn is_printable_ascii(text: &str) -> bool {
+    text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+}
+
 /// A text without invisible letters and without spaces around it.
 pub fn clean(text: &str) -> String {
+    if is_printable_ascii(text) {
+        return text.trim_ascii().to_owned();
+    }
     let seen: String = text.chars().filter(|letter| !is_invisible(*letter)).collect();
     seen.trim().to_owned()
 }
@@ -26,6 +34,9 @@ pub fn clean(text: &str) -> String {
 /// A word as it is compared: without invisible letters and spaces around it, full width as half width, small
 /// letters.
 pub fn plain(word: &str) -> String {
+    if is_printable_ascii(word) {
+        return word.trim_ascii().to_ascii_lowercase();
+    }
     let seen = word.chars().filter(|letter| !is_invisible(*letter)).map(half_width);
     let small: String = seen.flat_map(char::to_lowercase).collect();
     small.trim().to_owned()

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::any::type_name;
 
 /// Serde does not say which format it drives, but each has its own type of error.
-fn is_postcard<Error>() -> bool {
+pub(super) fn is_postcard<Error>() -> bool {
     type_name::<Error>().starts_with("postcard::")
 }
 

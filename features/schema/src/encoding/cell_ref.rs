@@ -117,7 +117,7 @@ impl<'a> Cells<'a> {
             | (Some(CellRef::Bool(_)), ColumnType::Bool)
             | (Some(CellRef::Int(_)), ColumnType::Int)
             | (Some(CellRef::Real(_)), ColumnType::Real)
-            | (Some(CellRef::Text(_)), ColumnType::Text)
+            | (Some(CellRef::Text(_)), ColumnType::Text | ColumnType::Vector)
             | (Some(CellRef::Time(_)), ColumnType::Time)
             | (Some(CellRef::Date(_)), ColumnType::Date) => true,
             _ => false,

@@ -316,7 +316,7 @@ mod tests {
                     .prop_map(Cell::Real)
                     .boxed()
             }
-            ColumnType::Text => text.prop_map(Cell::Text).boxed(),
+            ColumnType::Text | ColumnType::Vector => text.prop_map(Cell::Text).boxed(),
             ColumnType::Time => {
                 let seconds = any::<i32>().prop_map(|s| i64::from(s) * SECOND_US);
                 prop_oneof![any::<i64>(), seconds].prop_map(Cell::Time).boxed()

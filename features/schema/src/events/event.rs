@@ -25,6 +25,8 @@ pub const ATTRIBUTES_BYTES_MAX: usize = 4096;
 /// The attribute that marks an event of a recording which is sent again: it is never taken for the word of a
 /// device whose clock is behind.
 pub const REPLAY: &str = "replay";
+/// The source of the events of a frame, whose ids are made by [`EventRef::content_id`].
+pub const FRAME_SOURCE: &str = "frame";
 /// The `quality` of a reading whose 0 says that the device measured nothing.
 pub const NO_SIGNAL: &str = "no_signal";
 /// The largest value, of either sign.
@@ -70,6 +72,21 @@ pub struct Event {
     #[serde(serialize_with = "write_triples", deserialize_with = "read_triples")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<f32>,
+    /// The value of a category. Only JSON has it: [`Event::filled`] makes it an attribute.
+    #[serde(with = "text_only", skip_serializing_if = "text_only::is_unset")]
+    pub text: Option<String>,
+    /// The same for the fields of a record.
+    #[serde(with = "text_only", skip_serializing_if = "text_only::is_unset")]
+    pub fields: BTreeMap<String, Option<FieldValue>>,
+}
+
+/// A field of a record in JSON.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, derive_more::Display)]
+#[serde(untagged, expecting = "a field is a text, a number, true, false or null")]
+pub enum FieldValue {
+    Text(String),
+    Number(serde_json::Number),
+    Truth(bool),
 }
 
 /// The value of an event that says none. It is no 0: nobody has stopped breathing whose monitor did not measure.
@@ -98,6 +115,8 @@ pub enum EventError {
     Kind(#[from] UnknownKind),
     #[error(transparent)]
     Samples(#[from] SamplesError),
+    #[error("{}", crate::kinds::kind_retired(.kind))]
+    Retired { kind: String },
     /// The value or unit does not fit what the site declared.
     #[error("{0}")]
     Declared(String),
@@ -159,10 +178,14 @@ impl Event {
         Ok(outcome)
     }
 
-    /// Of an event that came without a value: what its kind says by itself. One that only a value says
+    /// Makes attributes of its text and fields. An event that came without a value gets what its kind says by itself. One that only a value says
     /// something of is left as it is, and refused by [`Event::check`].
     #[must_use]
     pub fn filled(mut self) -> Self {
+        for (name, value) in std::mem::take(&mut self.fields) {
+            self.attributes.extend(value.map(|value| (name, value.to_string())));
+        }
+        self.attributes.extend(self.text.take().map(|it| (crate::category::ATTRIBUTE.into(), it)));
         if self.value.is_nan()
             && let Some(value) = self.kind.parse().ok().and_then(|kind: Kind| kind.measure().unsaid)
         {

@@ -1,15 +1,17 @@
 //! An event whose texts lie in somebody else's bytes: a message on its way in, a command of the log.
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
 use crate::event::{
     ATTRIBUTE_KEY_BYTES_MAX, ATTRIBUTE_VALUE_BYTES_MAX, ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX,
-    EVENT_AHEAD_MAX_US, Event, EventError, ID_BYTES_MAX, TIME_MIN_US, UNIT_BYTES_MAX, VALUE_MAX,
-    check_text,
+    EVENT_AHEAD_MAX_US, Event, EventError, ID_BYTES_MAX, REPLAY, TIME_MIN_US, UNIT_BYTES_MAX,
+    VALUE_MAX, check_text,
 };
 use crate::events::kinds::Kinds;
 use crate::kind::Kind;
 use crate::samples::{Samples, SamplesError};
+use crate::{category, record};
 
 /// The fields of [`Event`] in their order, so that both are the same bytes in the log.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -47,7 +49,12 @@ impl EventRef<'_> {
     /// refused. Every door does so before the log, so that what is stored can be compared.
     pub fn settle(&mut self, now_us: i64, kinds: &Kinds) -> Result<Kind, EventError> {
         check_text("event_id", self.event_id, ID_BYTES_MAX)?;
-        check_text("device_id", self.device_id, ID_BYTES_MAX)?;
+        // The keys of a record are among its fields.
+        if !self.device_id.is_empty()
+            || kinds.find(self.kind).is_none_or(|it| kinds.fields(it).is_none())
+        {
+            check_text("device_id", self.device_id, ID_BYTES_MAX)?;
+        }
         check_text("source", self.source, ID_BYTES_MAX)?;
         if !self.unit.is_empty() {
             check_text("unit", self.unit, UNIT_BYTES_MAX)?;
@@ -76,6 +83,18 @@ impl EventRef<'_> {
             return Err(SamplesError::Unexpected.into());
         }
         if let Some(declared) = kinds.declaration(kind) {
+            if kinds.is_retired(kind) {
+                return Err(EventError::Retired { kind: declared.name.clone() });
+            }
+            if let Some(fields) = kinds.fields(kind) {
+                self.check_attributes()?;
+                return record::settle(fields, self);
+            }
+            if declared.unit == category::UNIT
+                && let Some(text) = self.attribute(category::ATTRIBUTE)
+            {
+                self.value = category::code(text);
+            }
             declared.accepts(self.value, self.unit)?;
             // Another spelling is not stored: an empty unit means that of the kind.
             if self.unit != declared.unit {
@@ -121,6 +140,33 @@ impl EventRef<'_> {
         Ok(())
     }
 
+    /// A hash of its time, kind, device and value; of a record, which has no device, of its fields instead.
+    /// Recorded ids hold it, so it must not change.
+    pub fn content_hash(&self) -> u64 {
+        let mut content = Sha256::new_with_prefix(self.event_time_us.to_le_bytes());
+        if self.device_id.is_empty() {
+            for (name, value) in self.attributes.iter().filter(|it| it.0 != REPLAY) {
+                for text in [name, value] {
+                    content.update((text.len() as u64).to_le_bytes());
+                    content.update(text);
+                }
+            }
+        } else {
+            content.update(self.value.to_le_bytes());
+        }
+        for text in [self.kind, " ", self.device_id] {
+            content.update(text);
+        }
+        let digest = content.finalize();
+        u64::from_be_bytes(std::array::from_fn(|at| digest[at]))
+    }
+
+    /// The id of the `repeat`th event of a load that has this [`Self::content_hash`]. So a load that is sent again
+    /// adds nothing, and equal rows of one load all count. A load that starts counting anew takes the next `generation`.
+    pub fn content_id(hash: u64, generation: u32, repeat: u32) -> String {
+        format!("{hash:016x}-{generation}-{repeat}")
+    }
+
     /// The same event with texts of its own.
     pub fn to_event(&self) -> Event {
         let own = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
@@ -138,6 +184,7 @@ impl EventRef<'_> {
             attributes: self.attributes.iter().map(own).collect(),
             interval_us,
             values,
+            ..Event::default()
         }
     }
 }
@@ -164,6 +211,17 @@ impl<'a> From<&'a Event> for EventRef<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_record_is_told_from_another_by_its_fields_alone() {
+        let hash = |attributes: &[(&str, &str)]| {
+            EventRef { kind: "claim", attributes: attributes.to_vec(), ..EventRef::default() }
+                .content_hash()
+        };
+        assert_eq!(hash(&[("a", "1")]), hash(&[("a", "1"), (REPLAY, "1")]));
+        assert_ne!(hash(&[("a", "1")]), hash(&[("a", "2")]));
+        assert_ne!(hash(&[("a", "b1")]), hash(&[("ab", "1")]));
+    }
 
     #[test]
     fn borrowed_and_owned_are_the_same_bytes() {

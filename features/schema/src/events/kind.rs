@@ -9,8 +9,16 @@ use super::device_alarm::DEVICE_ALARMS;
 use crate::nearest::nearest;
 
 /// The codes below are kept for built-in kinds.
-const FIRST_DECLARED: u8 = 64;
-const FIRST_ALARM: u8 = 40;
+const FIRST_DECLARED: u16 = 64;
+const FIRST_ALARM: u16 = 40;
+/// Version 1.1 stored codes in a byte and gave the upper half other meanings, so no kind has those.
+const RESERVED: std::ops::Range<u16> = 128..256;
+
+/// The code of a declared kind or a selection, by its position.
+const fn declared_code(at: u16) -> u16 {
+    let code = FIRST_DECLARED + at;
+    if code < RESERVED.start { code } else { code + (RESERVED.end - RESERVED.start) }
+}
 
 macro_rules! kinds {
     ($($name:ident $text:literal),* $(,)?) => {
@@ -19,7 +27,7 @@ macro_rules! kinds {
         pub enum Kind {
             $(#[serde(rename = $text)] $name,)*
             /// A kind that the site has declared, by its position in [`crate::Kinds`].
-            Declared(u8),
+            Declared(u16),
             /// A [`crate::DeviceAlarm`], by its position.
             Alarm(u8),
         }
@@ -42,11 +50,11 @@ macro_rules! kinds {
 
             /// The stored form, below [`Kind::CODES`].
             #[inline]
-            pub const fn code(self) -> u8 {
+            pub const fn code(self) -> u16 {
                 match self {
-                    $(Self::$name => Code::$name as u8,)*
-                    Self::Declared(at) => FIRST_DECLARED + at,
-                    Self::Alarm(at) => FIRST_ALARM + at,
+                    $(Self::$name => Code::$name as u16,)*
+                    Self::Declared(at) => declared_code(at),
+                    Self::Alarm(at) => FIRST_ALARM + at as u16,
                 }
             }
 
@@ -80,10 +88,15 @@ crate::words! {
 }
 
 impl Kind {
-    /// The size of a table that is indexed by kind.
-    pub const CODES: usize = 128;
     /// How many kinds a site can declare.
-    pub const DECLARED_MAX: usize = Self::CODES - FIRST_DECLARED as usize;
+    pub const DECLARED_MAX: usize = 4_096;
+    /// How many selections of records the views can read. Their positions follow those of the declared kinds.
+    pub const SELECTIONS_MAX: usize = 2_048;
+    /// Every code is less.
+    pub const CODES: usize = declared_code(Self::POSITIONS) as usize;
+    /// The size of a table that is indexed by built-in kind.
+    pub const BUILT_IN_CODES: usize = FIRST_DECLARED as usize;
+    const POSITIONS: u16 = (Self::DECLARED_MAX + Self::SELECTIONS_MAX) as u16;
 
     /// [`Kind::code`] as an index.
     #[inline]
@@ -114,14 +127,42 @@ impl Kind {
         Self::ALL.iter().copied().chain(Self::device_alarms().map(|(kind, _)| kind))
     }
 
-    pub fn from_code(code: u8) -> Option<Self> {
-        match code.checked_sub(FIRST_DECLARED) {
-            None if code >= FIRST_ALARM => {
-                Some(Self::Alarm(code - FIRST_ALARM)).filter(|it| it.device_alarm().is_some())
-            }
-            None => Self::ALL.get(usize::from(code)).copied(),
-            Some(at) => (usize::from(at) < Self::DECLARED_MAX).then_some(Self::Declared(at)),
+    pub fn from_code(code: u16) -> Option<Self> {
+        if code < FIRST_ALARM {
+            Self::ALL.get(usize::from(code)).copied()
+        } else if code < FIRST_DECLARED {
+            Some(Self::Alarm((code - FIRST_ALARM) as u8)).filter(|it| it.device_alarm().is_some())
+        } else if code < RESERVED.start {
+            Some(Self::Declared(code - FIRST_DECLARED))
+        } else {
+            let at = code.checked_sub(RESERVED.end)? + (RESERVED.start - FIRST_DECLARED);
+            (at < Self::POSITIONS).then_some(Self::Declared(at))
         }
+    }
+}
+
+/// Some kinds, or all that there are and will be.
+#[derive(Clone, Debug, Default)]
+pub struct KindSet {
+    is_all: bool,
+    by_code: Vec<bool>,
+}
+
+impl KindSet {
+    /// `None` is every kind.
+    pub fn insert(&mut self, kind: Option<Kind>) {
+        let Some(kind) = kind else {
+            self.is_all = true;
+            return;
+        };
+        self.by_code.resize(self.by_code.len().max(kind.index() + 1), false);
+        self.by_code[kind.index()] = true;
+    }
+
+    /// Takes a [`Kind::code`].
+    #[inline]
+    pub fn contains(&self, code: u16) -> bool {
+        self.is_all || self.by_code.get(usize::from(code)).is_some_and(|it| *it)
     }
 }
 
@@ -167,10 +208,14 @@ mod tests {
         assert_eq!(Kind::ALL.len(), 25);
         for (code, kind) in Kind::ALL.iter().enumerate() {
             assert_eq!(kind.as_str().parse(), Ok(*kind));
-            assert_eq!(Kind::from_code(code as u8), Some(*kind));
+            assert_eq!(Kind::from_code(code as u16), Some(*kind));
             assert_eq!(usize::from(kind.code()), code);
         }
-        assert_eq!(Kind::from_code(200), None);
+        for kind in (0..Kind::POSITIONS).map(Kind::Declared) {
+            assert_eq!(Kind::from_code(kind.code()), Some(kind));
+        }
+        assert_eq!([0, 63, 64].map(|at| Kind::Declared(at).code()), [64, 127, 256]);
+        assert_eq!([128, 255, Kind::CODES as u16, u16::MAX].map(Kind::from_code), [None; 4]);
     }
 
     #[test]

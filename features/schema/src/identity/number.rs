@@ -2,16 +2,25 @@
 
 use super::{compact, is_digits};
 use crate::calendar::{Day, days_in_month};
+use crate::text::{Text, values};
 
 /// Why a text is no citizen number. It never repeats the text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Text::from(*self))]
 pub enum NumberError {
-    #[error("a citizen number has 18 characters or 15 digits")]
     Form,
-    #[error("the citizen number has no valid day of birth")]
     Birth,
-    #[error("the check digit of the citizen number is wrong")]
     CheckDigit,
+}
+
+impl From<NumberError> for Text {
+    fn from(error: NumberError) -> Self {
+        match error {
+            NumberError::Form => values::citizen_number_form(),
+            NumberError::Birth => values::citizen_number_birth(),
+            NumberError::CheckDigit => values::citizen_number_check_digit(),
+        }
+    }
 }
 
 /// The check character of the first 17 digits, by ISO 7064 MOD 11-2.
@@ -96,7 +105,7 @@ pub fn is_pseudonym_column(column: &str) -> bool {
 }
 
 /// Refuses a citizen number in such a column, because keys are stored in clear.
-pub fn check_pseudonym(column: &str, key: &str) -> Result<(), String> {
+pub fn check_pseudonym(column: &str, key: &str) -> Result<(), Text> {
     let is_number = |text: &str| CitizenNumber::parse(text).is_ok();
     // Within a key, only a number with a check digit counts: others may be chance.
     let mut runs = key.split(|it: char| !it.is_ascii_digit() && !matches!(it, 'X' | 'x'));
@@ -104,9 +113,7 @@ pub fn check_pseudonym(column: &str, key: &str) -> Result<(), String> {
         && is_pseudonym_column(column)
         && (is_number(key) || runs.any(|run| run.len() == 18 && is_number(run)))
     {
-        return Err(format!(
-            "{column} is a citizen number, which is no key: `hearth import` makes pseudonymous keys"
-        ));
+        return Err(values::key_is_citizen_number(column));
     }
     Ok(())
 }

@@ -22,7 +22,6 @@ use crate::nearest::nearest;
 pub use answers::Answers;
 pub use outcome::Outcome;
 pub use question::{Choice, Kind, Question};
-pub use sheet::Language;
 
 const TEXTS: [&str; 8] = [
     include_str!("ability.toml"),
@@ -114,8 +113,24 @@ pub enum ScaleError {
     Twice(String),
     #[error("{column} is missing: an assessment is of somebody, on a day")]
     NoRecord { column: &'static str },
-    #[error("{least} to {most} points are possible; still needed: {missing}")]
+    #[error("{}", crate::Text::from(self.clone()))]
     Open { least: u16, most: u16, missing: String },
+}
+
+crate::messages! {
+    assessment_incomplete(points, missing): "{points} points are possible; still needed: {missing}",
+        zh: "还有题目没有答案，得不出结论。";
+}
+
+impl From<ScaleError> for crate::Text {
+    fn from(error: ScaleError) -> Self {
+        match error {
+            ScaleError::Open { least, most, missing } => {
+                assessment_incomplete(format!("{least} to {most}"), missing)
+            }
+            other => other.to_string().into(),
+        }
+    }
 }
 
 /// Every scale.

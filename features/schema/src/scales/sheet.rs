@@ -1,7 +1,7 @@
 //! A scale as a sheet to print and fill in by hand: one page of text.
 
 use super::{Band, Kind, Question, Scale};
-use crate::dictionary::Words;
+use crate::dictionary::Language;
 use unicode_width::UnicodeWidthStr as _;
 
 /// Columns of a question before its answers, of a level's points, and of its name.
@@ -9,39 +9,20 @@ const QUESTION_WIDTH: usize = 46;
 const POINTS_WIDTH: usize = 9;
 const LEVEL_WIDTH: usize = 32;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Language {
-    Zh,
-    En,
-}
-
-impl Language {
-    pub fn of(self, words: &Words) -> &str {
-        self.pick(&words.zh, &words.en)
-    }
-
-    fn pick<'a>(self, zh: &'a str, en: &'a str) -> &'a str {
-        match self {
-            Self::Zh => zh,
-            Self::En => en,
-        }
-    }
-}
-
 impl Scale {
     pub fn sheet(&self, language: Language) -> String {
         let say = |zh, en| language.pick(zh, en);
         let mut lines = vec![
-            format!("{} · {} ({})", language.of(&self.name), self.register, self.id),
-            format!("{}: {}", say("适用", "for"), language.of(&self.whom)),
+            format!("{} · {} ({})", self.name.of(language), self.register, self.id),
+            format!("{}: {}", say("适用", "for"), self.whom.of(language)),
         ];
-        lines.extend(self.note.iter().map(|note| language.of(note).to_owned()));
+        lines.extend(self.note.iter().map(|note| note.of(language).to_owned()));
         let (name, day, by) = (say("姓名", "name"), say("日期", "date"), say("评估人", "assessor"));
         lines.push(format!("{name} ________________  {day} ____________  {by} ____________"));
         lines.push(String::new());
         for group in &self.groups {
             let heading = [&group.name, &group.hint].into_iter().flatten();
-            let heading: Vec<&str> = heading.map(|words| language.of(words)).collect();
+            let heading: Vec<&str> = heading.map(|words| words.of(language)).collect();
             if !heading.is_empty() {
                 lines.push(heading.join(": "));
             }
@@ -69,8 +50,8 @@ impl Scale {
 impl Question {
     /// The question with its answers; a long hint stands below it.
     fn lines(&self, language: Language) -> Vec<String> {
-        let name = format!("  {}", language.of(&self.name));
-        let hint = self.hint.as_ref().map(|hint| language.of(hint));
+        let name = format!("  {}", self.name.of(language));
+        let hint = self.hint.as_ref().map(|hint| hint.of(language));
         let beside = hint.map(|hint| format!("{name} {hint}"));
         let beside = beside.filter(|line| line.width() < QUESTION_WIDTH);
         let below = hint.filter(|_| beside.is_none()).map(|hint| format!("      {hint}"));
@@ -99,8 +80,8 @@ impl Band {
         let (least, most) = self.points;
         let points = if least == most { least.to_string() } else { format!("{least}–{most}") };
         let (points, name) =
-            (padded(&points, POINTS_WIDTH), padded(language.of(&self.name), LEVEL_WIDTH));
-        format!("  {points}{name}{}", language.of(&self.then))
+            (padded(&points, POINTS_WIDTH), padded(self.name.of(language), LEVEL_WIDTH));
+        format!("  {points}{name}{}", self.then.of(language))
     }
 }
 

@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::civil;
+use crate::dictionary::Language;
 use crate::table::Cell;
 
 /// The answers of a scale, written as `question=answer`.

@@ -7,8 +7,8 @@ use super::{NOTHING, SUBJECTS, Site, SiteColumn, SiteTable, ValueType};
 use crate::Class;
 
 const TABLES_MAX: usize = 32;
-/// With the built-in ones, a table stays within the 64 columns that a feed can own.
-const COLUMNS_MAX: usize = 40;
+/// The declared columns of one table.
+pub const COLUMNS_MAX: usize = 400;
 const HEADINGS_MAX: usize = 16;
 const NAME_BYTES_MAX: usize = 48;
 const TITLE_BYTES_MAX: usize = 128;
@@ -93,6 +93,7 @@ impl Change {
     pub fn apply(
         &self,
         site: &Site,
+        columns_max: usize,
         has_values: &dyn Fn(&str, &str) -> bool,
     ) -> Result<Option<SiteTable>, String> {
         let before = site.table(self.table());
@@ -104,7 +105,15 @@ impl Change {
             Self::Table { name, title, about, class, key } => {
                 Some(declare_table(before, [name, title, about], *class, key.as_ref())?)
             }
-            Self::Column { table, column } => Some(declare_column(before, table, column)?),
+            Self::Column { table, column } => {
+                let after = declare_column(before, table, column)?;
+                let is_new = before.is_none_or(|it| it.column(&column.name).is_none());
+                require(
+                    !is_new || after.columns.len() <= columns_max,
+                    format!("a table takes {columns_max} columns"),
+                )?;
+                Some(after)
+            }
             Self::Drop { table, column } => {
                 let before = before.ok_or_else(|| format!("{table:.64} is not declared"))?;
                 column.as_ref().map(|name| drop_column(before, name)).transpose()?
@@ -153,6 +162,10 @@ impl Change {
 
 fn check_limits(table: &SiteTable) -> Result<(), String> {
     let name = &table.name;
+    require(
+        !table.own_key().is_some_and(|key| matches!(key.kind, ValueType::Vector(_))),
+        format!("the key of {name} cannot be a vector"),
+    )?;
     if let Some(role) = &table.role {
         require(
             (1..=TITLE_BYTES_MAX).contains(&role.len()) && !role.contains(char::is_control),
@@ -273,7 +286,6 @@ fn declare_column(
         let is_free = is_added
             || (column.name != "log_index" && table.layout().iter().all(|it| it.0 != column.name));
         require(is_free, format!("{} is built in", table.field(column)))?;
-        require(table.columns.len() < COLUMNS_MAX, format!("a table takes {COLUMNS_MAX} columns"))?;
         table.columns.push(column.clone());
     }
     Ok(table)

@@ -8,6 +8,7 @@ mod entity;
 #[cfg(test)]
 mod tests;
 mod value;
+pub mod vector;
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,7 @@ use crate::dictionary::{self, plain};
 use crate::table::{ColumnType, Table};
 use crate::{Class, civil};
 
-pub use change::{Change, is_name, parse_word, word_of};
+pub use change::{COLUMNS_MAX, Change, is_name, parse_word, word_of};
 pub use entity::{
     ENTITY_REGISTER, PREFIX, entity_key, entity_value, has_entity, linked_key, listed_key,
     was_entity,
@@ -210,8 +211,7 @@ impl SiteColumn {
     }
 }
 
-/// The command that would keep an unknown column of a file.
-pub fn how_to_declare(table: &str, heading: &str, kind: ValueType) -> String {
-    let (kind, title) = (word_of(&kind), heading.replace('\'', r"'\''"));
-    format!("hearth site column {table}.NAME --title '{title}' --type {kind} --class personal")
+/// A note with the command that would keep an unknown column of a file.
+pub fn how_to_declare(table: &str, heading: &str, kind: ValueType) -> crate::Text {
+    crate::text::values::column_can_be_kept(heading, table, word_of(&kind))
 }

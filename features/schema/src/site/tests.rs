@@ -23,7 +23,7 @@ fn gifts() -> Site {
     };
     let changes = [table, column("gifts.yuan", ValueType::Integer, Class::Sensitive)];
     changes.iter().fold(Site::default(), |site, change| {
-        Site::of([change.apply(&site, &|_, _| false).unwrap().unwrap().declaration()])
+        Site::of([change.apply(&site, COLUMNS_MAX, &|_, _| false).unwrap().unwrap().declaration()])
     })
 }
 
@@ -51,8 +51,9 @@ fn a_record_becomes_rows_that_fit_the_register() {
 #[test]
 fn stored_values_keep_their_meaning() {
     let site = gifts();
-    let is_taken =
-        |change: &Change| [false, true].map(|full| change.apply(&site, &|_, _| full).is_ok());
+    let is_taken = |change: &Change| {
+        [false, true].map(|full| change.apply(&site, COLUMNS_MAX, &|_, _| full).is_ok())
+    };
     assert_eq!(is_taken(&column("gifts.yuan", ValueType::Integer, Class::Personal)), [true, true]);
     assert_eq!(is_taken(&column("gifts.yuan", ValueType::Text, Class::Sensitive)), [true, false]);
     assert_eq!(is_taken(&Change::Drop { table: "gifts".into(), column: None }), [true, false]);

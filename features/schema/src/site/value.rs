@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{NOTHING, REGISTERS, Site, SiteColumn, SiteTable, word_of};
+use super::{NOTHING, REGISTERS, Site, SiteColumn, SiteTable, parse_word, vector, word_of};
 use crate::table::{Cell, ColumnType, Table};
 use crate::{CellRef, Cells, varint};
 
@@ -32,6 +32,22 @@ pub enum ValueType {
     Date,
     /// Stored as a number of microseconds since 1970.
     Timestamp,
+    /// So many `f32`, stored as the text of [`vector::to_text`].
+    Vector(u16),
+}
+
+/// The inverse of [`word_of`].
+impl std::str::FromStr for ValueType {
+    type Err = String;
+
+    fn from_str(word: &str) -> Result<Self, String> {
+        let Some(rest) = word.strip_prefix("vector") else { return parse_word(word) };
+        let length = rest.strip_prefix('(').and_then(|it| it.strip_suffix(')')?.parse().ok());
+        let length = length.filter(|it| (1..=vector::LENGTH_MAX).contains(it));
+        length.map(Self::Vector).ok_or_else(|| {
+            format!("a vector has 1 to {} numbers, as in vector(384)", vector::LENGTH_MAX)
+        })
+    }
 }
 
 impl ValueType {
@@ -43,13 +59,14 @@ impl ValueType {
             Self::Boolean => ColumnType::Bool,
             Self::Date => ColumnType::Date,
             Self::Timestamp => ColumnType::Time,
+            Self::Vector(_) => ColumnType::Vector,
         }
     }
 
     /// Where a row of values has it.
     pub const fn position(self) -> usize {
         match self {
-            Self::Text => TEXT,
+            Self::Text | Self::Vector(_) => TEXT,
             Self::Date => DAY,
             Self::Integer | Self::Number | Self::Boolean | Self::Timestamp => NUMBER,
         }
@@ -74,7 +91,12 @@ impl ValueType {
         let fits = |at: usize| match row.get(at) {
             None | Some(Cell::Null) => true,
             Some(_) if at != self.position() => false,
-            Some(Cell::Text(text)) => text.len() <= TEXT_BYTES_MAX,
+            Some(Cell::Text(text)) => match self {
+                Self::Vector(length) => {
+                    vector::parse(text).is_some_and(|it| it.len() == usize::from(length))
+                }
+                _ => text.len() <= TEXT_BYTES_MAX,
+            },
             Some(Cell::Real(number)) => match self {
                 Self::Boolean => [0.0, 1.0].contains(number),
                 Self::Integer => number.fract() == 0.0 && number.abs() < INTEGER_LIMIT,

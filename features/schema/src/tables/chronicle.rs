@@ -47,7 +47,7 @@ pub struct Chronicle {
 impl Chronicle {
     /// Those of a table, one for each kind of entity that has several rows there.
     pub fn all_of(table: &Table) -> Vec<(EntityKind, Self)> {
-        let place = civil::TABLES.iter().position(|each| each.name == table.name);
+        let place = civil::position(table.name);
         let known = CHRONICLES.iter().find(|(name, ..)| *name == table.name);
         let (Some(place), Some((_, time, owners))) = (place, known) else { return Vec::new() };
         let of = |(entity, owner): &(EntityKind, &str)| {

@@ -14,22 +14,31 @@ macro_rules! tables {
             key: $key,
             columns: &[$(Column { name: stringify!($column), kind: ColumnType::$kind }),*],
         }),*];
+
+        /// The place of a table in [`TABLES`]. Each row of a load asks for it several times.
+        pub fn position(name: &str) -> Option<usize> {
+            #[expect(non_camel_case_types, reason = "named as the tables")]
+            enum Place { $($name),* }
+            match name {
+                $(stringify!($name) => Some(Place::$name as usize),)*
+                _ => None,
+            }
+        }
     };
 }
 
 /// The table of that name.
 pub fn table(name: &str) -> Option<&'static Table> {
-    TABLES.iter().find(|each| each.name == name)
+    TABLES.get(position(name)?)
 }
 
-/// The place of a table in [`TABLES`].
-pub fn position(name: &str) -> Option<usize> {
-    TABLES.iter().position(|each| each.name == name)
-}
-
-/// Registers that gained columns at their end after a release: how many they had before, and the level that added them.
-pub(crate) const ORIGINAL_WIDTHS: [(&str, usize, u32); 2] =
-    [("service_record", 11, 8), ("device", 10, 17)];
+/// Tables that gained columns at their end after a release: how many they had before, and the level that added them.
+pub(crate) const ORIGINAL_WIDTHS: [(&str, usize, u32); 4] = [
+    ("service_record", 11, 8),
+    ("device", 10, 17),
+    ("served_score", 6, 19),
+    ("decision_outcome", 15, 19),
+];
 
 /// The column of `device` that names its wearer or sleeper. Called `resident_key`, it would make that name ambiguous
 /// in every existing query that joins devices to residents.
@@ -94,7 +103,7 @@ tables! {
     Reference metric_def [2] { metric_id Text, ver Int, name Text, formula Text, unit Text, owner Text, src_dept Text, as_of Time }
     History decision [1] { decision_id Text, seq Int, entity Text, model Text, version Text, model_sha256 Text, package_sha256 Text, view Text, view_fingerprint Text, as_of Time, read_index Int, score Real, band Text, base Real, link Text, contributions Text, features Text, caller Text, purpose Text, policy Text, effect Text, outcome Text, human_reviewer Text, decided_ts Time, term Int, previous_hash Text, hash Text, log_index Int }
     History decision_review [2] { decision_id Text, seq Int, decision_seq Int, decision_hash Text, entity Text, reviewer Text, verdict Text, reason Text, recorded_ts Time, term Int, previous_hash Text, hash Text, log_index Int }
-    History decision_outcome [2] { decision_id Text, seq Int, entity Text, model Text, version Text, score Real, scored_ts Time, observed Real, observed_ts Time, source Text, recorded_ts Time, term Int, previous_hash Text, hash Text, log_index Int }
+    History decision_outcome [2] { decision_id Text, seq Int, entity Text, model Text, version Text, score Real, scored_ts Time, observed Real, observed_ts Time, source Text, recorded_ts Time, term Int, previous_hash Text, hash Text, log_index Int, request_id Text, row_index Int }
     History alert_history [2] { alert_id Text, seq Int, from_state Text, to_state Text, actor Text, ts Time, reason Text, log_index Int, actor_role Text, event_ts Time }
     History notice [2] { notice_id Text, seq Int, alert_id Text, step Int, level Int, person Text, role Text, what Text, state Text, attempts Int, ts Time, next_ts Time, provider_id Text, reason Text, log_index Int }
     History roster [4] { level Int, region Text, version Int, shift Int, name Text, bands Texts, days Ints, people Texts, substitutes Texts, absent Texts, actor Text, ts Time, log_index Int }
@@ -124,7 +133,7 @@ tables! {
     History lake_file [1] { path Text, month Text, from_ts Time, until_ts Time, first_index Int, last_index Int, rows Int, bytes Int, sha256 Text, ts Time, log_index Int }
     History sample_packet [1] { seq Int, source Text, event_id Text, device_id Text, dwelling_id Text, ts Time, interval_us Int, samples Int, x Ints, y Ints, z Ints, recv_ts Time, log_index Int }
     Current event_kind [1] { kind Text, unit Text, min Real, max Real, actor Text }
-    History served_score [4] { model Text, version Text, entity Text, ts Time, score Real, log_index Int }
+    History served_score [4] { model Text, version Text, entity Text, ts Time, score Real, log_index Int, request_id Text, row_index Int, features Text, request_values Text }
     History score [2] { log_index Int, seq Int, model Text, version Text, entity Text, entity_kind Text, region Text, ts Time, score Real, band Text, reasons Reasons, read_index Int, coverage Real }
     Current restriction [1] { resident_key Text, actor Text, reason Text, ts Time, log_index Int }
     Current erasure [1] { resident_key Text, actor Text, reason Text, ts Time, log_index Int }
@@ -152,6 +161,11 @@ tables! {
     Reference list_coverage [5] { table_name Text, month Text, region Text, benefit Text, list Text, covered Bool, stray_rows Int, left_out Int, src_dept Text, as_of Time }
     Reference listed_amount [2] { resident_key Text, benefit Text, month Text, amount_fen Int, src_dept Text, as_of Time }
     History alarm_result [2] { log_index Int, seq Int, source Text, event_id Text, device_id Text, dwelling_id Text, kind Text, ts Time, recv_ts Time, result Text, alert_id Text, held_by Text, doubt Text }
+    Current model_tag [3] { model Text, version Text, tag Text, value Text }
+    Current model_alias [2] { model Text, alias Text, version Text }
+    History view_activation [1] { seq Int, view Text, version Int, actor Text, reason Text, ts Time, log_index Int }
+    History event_record [2] { source Text, event_id Text, kind Text, ts Time, fields Text, keys Text, resident_key Text, recv_ts Time, log_index Int }
+    History event_correction [3] { source Text, event_id Text, event_index Int, withdrawn Bool, actor Text, reason Text, recv_ts Time, kind Text, ts Time, event_recv_ts Time, device_id Text, dwelling_id Text, value Real, unit Text, quality Text, boot_id Int, seq Int, fields Text, keys Text, resident_key Text, log_index Int }
 }
 
 /// Positions in the table `score`.

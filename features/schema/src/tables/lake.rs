@@ -190,10 +190,10 @@ impl Seals {
     pub fn seal(&mut self, at: At, seal: &Seal, changes: &mut Changes) -> Result<(), Refusal> {
         let month = seal.month;
         if month.span().end > at.time_us {
-            return Err(Refusal::Precondition(format!("{month} is not over yet")));
+            return Err(Refusal::precondition(format!("{month} is not over yet")));
         }
         if seal.after != self.through(month) {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "{month} was sealed by another node meanwhile"
             )));
         }
@@ -201,7 +201,7 @@ impl Seals {
             || seal.through >= at.index
             || !seal.is_apart()
         {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "a seal has 1 to {SEAL_FILES_MAX} files of its own month and of earlier entries, one after the other"
             )));
         }

@@ -70,19 +70,29 @@ pub enum Fate {
     /// The ledger entry is replaced by a row of `erased_entry`.
     Digest,
     /// Why the rows stay, and for how many years after the year of the newest.
-    Keep(&'static str, Option<u8>),
+    Keep(KeepReason, Option<u8>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeepReason {
+    PublicMoney,
+    AboutOthers,
+    Dwelling,
+    ProofOfRequest,
+    AuditLog,
+    Staff,
+    SavedQuery,
 }
 
 const OWN: Link = Link::Person(&["resident_key"]);
 /// For how many years records of public money are kept.
 pub const ACCOUNTS_YEARS: u8 = 30;
-const ACCOUNTS: Fate =
-    Fate::Keep("record of public money (会计档案管理办法, art. 14)", Some(ACCOUNTS_YEARS));
-const SHARED: Fate = Fate::Keep("also about others who live or lived there", None);
-const PROPERTY: Fate = Fate::Keep("describes the dwelling, whose alarms need it", None);
-const PROOF: Fate = Fate::Keep("proof of the request, which keeps the data from coming back", None);
-const AUDIT: Fate = Fate::Keep("audit log, which must stay verifiable (网络安全法)", None);
-const STAFF: Fate = Fate::Keep("names the person as staff; change it separately", None);
+const ACCOUNTS: Fate = Fate::Keep(KeepReason::PublicMoney, Some(ACCOUNTS_YEARS));
+const SHARED: Fate = Fate::Keep(KeepReason::AboutOthers, None);
+const PROPERTY: Fate = Fate::Keep(KeepReason::Dwelling, None);
+const PROOF: Fate = Fate::Keep(KeepReason::ProofOfRequest, None);
+const AUDIT: Fate = Fate::Keep(KeepReason::AuditLog, None);
+const STAFF: Fate = Fate::Keep(KeepReason::Staff, None);
 const BENEFIT: Link = Link::Decision { benefit: true };
 const NO_BENEFIT: Link = Link::Decision { benefit: false };
 
@@ -119,6 +129,9 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("register_history", Link::Versions { erased: true }, Fate::Erase),
     ("row_provenance", Link::Provenance { erased: true }, Fate::Erase),
     ("sensor_event", Link::OwnReadings, Fate::Erase),
+    ("event_correction", Link::OwnReadings, Fate::Erase),
+    ("event_record", OWN, Fate::Erase),
+    ("event_correction", OWN, Fate::Erase),
     ("sample_packet", Link::OwnReadings, Fate::Erase),
     ("feat_window", OWN, Fate::Erase),
     ("risk_score", OWN, Fate::Erase),
@@ -144,6 +157,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     mention("alert", &CASE_TEXTS),
     mention("alert_history", &["actor", "reason"]),
     mention("notice", &["reason"]),
+    mention("event_correction", &["reason"]),
     mention("check_in", &["actor"]),
     mention("task", &["note", "answer"]),
     mention("visit", &["finding"]),
@@ -178,6 +192,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("household", Link::SharedHousehold, SHARED),
     ("hardship", Link::SharedHousehold, SHARED),
     ("sensor_event", Link::SharedHome, SHARED),
+    ("event_correction", Link::SharedHome, SHARED),
     ("sample_packet", Link::SharedHome, SHARED),
     ("dwelling", Link::Dwelling, PROPERTY),
     ("address", Link::Dwelling, PROPERTY),
@@ -186,11 +201,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("household_value", Link::SharedHousehold, SHARED),
     ("grid", Link::Person(&["leader_key"]), STAFF),
     ("roster", Link::Where("list_contains(list_concat(people, substitutes), $key)"), STAFF),
-    (
-        "saved_query",
-        Link::Mention(&["text"]),
-        Fate::Keep("an analyst's text that has the key", None),
-    ),
+    ("saved_query", Link::Mention(&["text"]), Fate::Keep(KeepReason::SavedQuery, None)),
     ("access_log", Link::Where("list_contains(people, $key) OR object = $key"), AUDIT),
     ("audit_log", Link::Person(&["object"]), AUDIT),
     ("forgotten", OWN, PROOF),
@@ -338,7 +349,7 @@ mod tests {
     const ABOUT_NO_RESIDENT: &str = "region building policy policy_text case_event supervision_event organisation \
         organisation_place region_outline region_path region_successor \
         org_month cemetery model_registry report_catalog metric_def linkage_policy time_zone
-        model_version model_history model_assignment \
+        model_version model_history model_assignment model_tag model_alias view_activation \
         model_validation model_shadow feature_view report_edition lake_file site_table event_kind erased_entry list_coverage";
 
     #[test]

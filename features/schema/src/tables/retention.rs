@@ -157,6 +157,8 @@ const BATCH_WITH_LINES: &[Spare] = &[Spare::Where(
 pub const AGING: &[Aging] = &[
     aging(DataKind::Readings, ("sensor_event", "ts"), HOME, &[]),
     aging(DataKind::Readings, ("sample_packet", "recv_ts"), HOME, &[]),
+    aging(DataKind::Readings, ("event_record", "ts"), None, &[]),
+    aging(DataKind::Readings, ("event_correction", "ts"), HOME, &[]),
     aging(DataKind::Readings, ("check_in_sample", "recv_ts"), HOME, &[]),
     aging(DataKind::Scores, ("score", "ts"), None, &[Spare::Newest(&["model", "entity"])]),
     aging(DataKind::Scores, ("risk_score", "ts"), None, &[Spare::Newest(&["model", "resident_key"])]),
@@ -231,7 +233,7 @@ mod tests {
     use crate::table::{ColumnType, Mode};
 
     /// Settings and proofs: small, and needed to understand or verify the rest.
-    const KEPT_FOR_EVER: &str = "roster linkage_policy model_history model_assignment \
+    const KEPT_FOR_EVER: &str = "roster linkage_policy model_history model_assignment view_activation \
         policy_text saved_query report_edition \
         time_zone lake_file forgotten erased_entry";
 

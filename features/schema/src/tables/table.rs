@@ -32,6 +32,8 @@ pub enum ColumnType {
     Ints,
     /// Feature, value and contribution of a score's reasons.
     Reasons,
+    /// Only of declared columns. Its cell is the text of [`crate::site::vector::to_text`].
+    Vector,
 }
 
 /// How rows enter a table.
@@ -189,7 +191,7 @@ impl Cell {
                 | (Self::Bool(_), ColumnType::Bool)
                 | (Self::Int(_), ColumnType::Int)
                 | (Self::Real(_), ColumnType::Real)
-                | (Self::Text(_), ColumnType::Text)
+                | (Self::Text(_), ColumnType::Text | ColumnType::Vector)
                 | (Self::Time(_), ColumnType::Time)
                 | (Self::Date(_), ColumnType::Date)
                 | (Self::Texts(_), ColumnType::Texts)
@@ -218,10 +220,13 @@ impl Cell {
         match (bytes.first()?, &mut *self) {
             (0, _) => *self = Self::Null,
             (2, _) => *self = Self::Int(varint::take_signed(bytes, &mut at)?),
-            (4, Self::Text(text)) => {
+            (4, cell) => {
                 let length = usize::try_from(varint::take_u64(bytes, &mut at)?).ok()?;
                 let (said, rest) = bytes.get(at..)?.split_at_checked(length)?;
-                std::str::from_utf8(said).ok()?.clone_into(text);
+                match (std::str::from_utf8(said).ok()?, cell) {
+                    (said, Self::Text(text)) => said.clone_into(text),
+                    (said, cell) => *cell = Self::text(said),
+                }
                 return Some(rest);
             }
             (5, _) => *self = Self::Time(varint::take_signed(bytes, &mut at)?),

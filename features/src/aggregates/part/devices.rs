@@ -15,6 +15,8 @@ pub struct DeviceId(pub(crate) u64);
 impl DeviceId {
     /// Readings that name no device count as one device's.
     pub const UNKNOWN: Self = Self(0);
+    /// Of a reading that was selected from a record. The kind `any` leaves it out.
+    pub const RECORD: Self = Self(1);
 
     pub fn of(key: &str) -> Self {
         let step = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);

@@ -4,7 +4,6 @@ use super::{TilePart, put_start, take_start};
 use crate::aggregates::exact::difference_of_products;
 use crate::aggregates::summary::Reading;
 use crate::views::clock::Clock;
-use crate::views::plan::PartPlan;
 use crate::windows::window::Window;
 use schema::calendar::{DAY_US, HOUR_US};
 use schema::varint;
@@ -23,17 +22,17 @@ impl Hours {
     /// The share of one local hour; nothing where there is no reading at all.
     pub(crate) fn share(
         tiles: impl Iterator<Item = Self>,
-        plan: &PartPlan,
+        window: Window,
+        hour: u8,
         clock: Clock<'_>,
     ) -> Option<f64> {
         // Old tiles of the longest window hold a week, which has the offset of its start.
-        let step_us =
-            if plan.window.tier() == Window::D365 { plan.window.hop_us() } else { HOUR_US };
+        let step_us = if window.tier() == Window::D365 { window.hop_us() } else { HOUR_US };
         let (mut of, mut total) = (0_u64, 0_u64);
         for tile in tiles {
             let day_us = tile.day() * DAY_US;
             let offset_h = |at_us: i64| clock.offset_h(at_us - at_us.rem_euclid(step_us));
-            let utc_hour = |at_us: i64| (i64::from(plan.hour) - offset_h(at_us)).rem_euclid(24);
+            let utc_hour = |at_us: i64| (i64::from(hour) - offset_h(at_us)).rem_euclid(24);
             total += tile.counts.iter().map(|count| u64::from(*count)).sum::<u64>();
             of += if clock.changes_between(day_us, day_us + DAY_US) {
                 let hours = tile.hours().filter(|it| it.0 == day_us + utc_hour(it.0) * HOUR_US);
@@ -43,6 +42,18 @@ impl Hours {
             };
         }
         (total > 0).then(|| of as f64 / total as f64)
+    }
+
+    /// The tile of a whole day, without readings.
+    pub(crate) fn of_day(day: i64) -> Self {
+        Self { start_min: day * DAY_MIN, counts: [0; HOURS] }
+    }
+
+    /// Adds a reading or takes it out, and says whether any is left.
+    pub(crate) fn change(&mut self, at_us: i64, sign: i64) -> bool {
+        let count = &mut self.counts[(at_us.rem_euclid(DAY_US) / HOUR_US) as usize];
+        *count = count.saturating_add_signed(sign as i32);
+        self.counts != [0; HOURS]
     }
 
     fn day(&self) -> i64 {
@@ -212,7 +223,6 @@ impl TilePart for Hours {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::aggregates::{aggregate::Aggregate, part::Part};
 
     #[test]
     fn a_habit_stays_at_its_local_hour_when_the_clocks_change() {
@@ -220,12 +230,11 @@ mod tests {
         let clock = Clock { cluster: &zone, utc_offset_h: 0 };
         // 01:00 lies on either side of midnight in UTC.
         let at = |day: i64| zone.instant_us(day * DAY_US + HOUR_US);
-        let (window, aggregate) = (Window::D7, Aggregate::HourShare);
+        let window = Window::D7;
         let tiles = (20_000..=20_006).rev().map(at).map(|at_us| {
             Hours::of_one(at_us / DAY_US * DAY_MIN, window, Reading { at_us, value: 1 })
         });
-        let plan = PartPlan { feature: 0, part: Part::Hours, aggregate, window, hour: 1 };
-        assert_eq!(Hours::share(tiles.clone(), &plan, clock), Some(1.0));
+        assert_eq!(Hours::share(tiles.clone(), window, 1, clock), Some(1.0));
         let mut profile = Profile::at(at(19_999), at(20_006) + HOUR_US, clock);
         tiles.for_each(|tile| profile.add(&tile, clock));
         assert_eq!((profile.mean(), profile.z()), (Some(1.0), Some(0.0)));

@@ -1,6 +1,7 @@
 //! What is kept of the readings of a series: each part is a list of tiles of its own, kept only where a
 //! view in force asks for it.
 
+mod decayed;
 mod devices;
 mod distinct;
 mod episodes;
@@ -10,9 +11,12 @@ mod histogram;
 mod hours;
 mod ranked;
 mod squares;
+mod total;
 mod trend;
 mod values;
 
+pub(crate) use decayed::Decayed;
+pub use decayed::{Decay, HalfLife};
 pub(crate) use devices::Devices;
 pub use devices::{DEVICES_MAX, DeviceId, DeviceReading};
 pub(crate) use distinct::{Distinct, hash};
@@ -25,11 +29,13 @@ pub(crate) use hours::{Hours, Profile};
 pub use ranked::{NEWEST_MAX, SAMPLE_MAX};
 pub(crate) use ranked::{Newest, Sample};
 pub(crate) use squares::Squares;
+pub(crate) use total::Total;
 pub(crate) use trend::Trend;
 pub(crate) use values::of_version_4;
 
 use crate::aggregates::summary::Reading;
-use crate::windows::window::Window;
+use crate::windows::window::{SECOND_US, Window};
+use schema::calendar::MINUTE_US;
 use schema::varint;
 
 schema::words! {
@@ -50,6 +56,21 @@ schema::words! {
         Histogram "histogram",
         Sample "sample",
         Newest "newest",
+        Total "total",
+        /// The tiles of `Values`, a second wide, for five minutes. Their starts count seconds instead of minutes.
+        Seconds "seconds",
+        /// The tiles of `Values`, a quarter hour wide, for `today` in any time zone.
+        Quarters "quarters",
+        Decayed1m "decayed_1m",
+        Decayed10m "decayed_10m",
+        Decayed1h "decayed_1h",
+        Decayed6h "decayed_6h",
+        Decayed1d "decayed_1d",
+        Decayed3d "decayed_3d",
+        Decayed7d "decayed_7d",
+        Decayed30d "decayed_30d",
+        Decayed90d "decayed_90d",
+        Decayed365d "decayed_365d",
     }
 }
 
@@ -59,6 +80,32 @@ impl Part {
 
     pub(crate) const fn is_original(self) -> bool {
         (self as usize) < Self::ORIGINAL
+    }
+
+    /// Whether its tiles widen with age and reach as far as the views ask. The others have a fixed reach.
+    pub(crate) fn is_tiered(self) -> bool {
+        !matches!(self, Self::Devices | Self::Total | Self::Seconds | Self::Quarters)
+            && HalfLife::of_part(self).is_none()
+    }
+
+    /// A time in the unit in which its tiles begin.
+    #[inline]
+    pub(crate) fn tick(self, at_us: i64) -> i64 {
+        if self == Self::Seconds {
+            at_us.div_euclid(SECOND_US)
+        } else {
+            at_us.div_euclid(MINUTE_US)
+        }
+    }
+
+    /// For a part that is not tiered: the time of the oldest reading that it needs one by one.
+    pub(crate) fn needs_from_us(self, now_us: i64) -> Option<i64> {
+        match self {
+            Self::Total => Some(0),
+            Self::Seconds => Some(Window::M5.start_us(now_us)),
+            Self::Quarters => Some(Window::TODAY.start_us(now_us)),
+            _ => HalfLife::of_part(self).map(|half_life| half_life.start_us(now_us)),
+        }
     }
 
     pub(crate) fn from_code(code: u8) -> Option<Self> {
@@ -83,7 +130,7 @@ pub(crate) trait TilePart: Sized {
         Self::of_one(start_min, zone, taken.reading)
     }
 
-    /// Minutes since 1970.
+    /// Since 1970, in the unit of [`Part::tick`].
     fn start_min(&self) -> i64;
 
     /// Grows into the tile of an older zone: the start never rises.

@@ -68,7 +68,7 @@ impl Store {
         batch.known.clear();
         for (key, slot) in keys.iter().zip(self.prefetch_rows(view, keys, rows)) {
             let (start, asked) =
-                (batch.rows.values.len(), Asked { key, as_of_us, rows, request: &[] });
+                (batch.rows.values.len(), Asked { key, as_of_us, rows, request: &[], keys: &[] });
             if self.read_sources(view, &asked, slot, None, &mut batch.rows) {
                 batch.known.push(start);
             }

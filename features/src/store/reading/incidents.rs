@@ -15,7 +15,7 @@ pub(super) fn correct(
     asked: &Asked<'_>,
     row: &mut Row<'_>,
 ) {
-    let start_us = row.zones.start_us(plan.window);
+    let start_us = row.edges.start_us(plan.window);
     let query = plan.cases.query(Key::of(asked.key), asked.rows, (start_us, row.as_of_us));
     let found = query.map_or_default(|query| asked.rows.select(&query));
     let Some((raised_us, _)) = found.first() else { return };

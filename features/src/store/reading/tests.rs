@@ -99,7 +99,8 @@ fn expressions_see_what_the_vector_shows() {
     store.advance(NOW_US);
     store.record(EntityKind::Resident, "r", Kind::Door, NOW_US - 5, 1.0);
     let read = |store: &Store, request: &[Option<f64>]| {
-        store.read_asked(&view, &Asked { key: "r", as_of_us: NOW_US, rows: &(), request })
+        store
+            .read_asked(&view, &Asked { key: "r", as_of_us: NOW_US, rows: &(), request, keys: &[] })
     };
     let vector = read(&store, &[]);
     assert_eq!(vector.values, [1.0, 5.0, -1.0, 2.0, 7.0]);
@@ -109,7 +110,8 @@ fn expressions_see_what_the_vector_shows() {
     let vector = read(&store, &[Some(3.0), Some(10.0)]);
     assert_eq!(vector.values, [1.0, 0.5, 1.5, 5.0, 8.0]);
     assert_eq!(vector.statuses, [Present, Stale, Stale, Stale, Stale]);
-    let unknown = Asked { key: "nobody", as_of_us: NOW_US, rows: &(), request: &[Some(1.0)] };
+    let unknown =
+        Asked { key: "nobody", as_of_us: NOW_US, rows: &(), request: &[Some(1.0)], keys: &[] };
     assert_eq!(store.read_asked(&view, &unknown).statuses, [Status::NotFound; 5]);
 }
 

@@ -1,11 +1,12 @@
 //! Reads the features of a view that aggregate readings.
 
 use super::Row;
-use crate::aggregates::statistic::{across_devices, statistic};
+use crate::aggregates::statistic::{statistic, untiered};
 use crate::store::demands::Demand;
 use crate::views::plan::SeriesPlan;
+use crate::windows::bundle::TopicFilter;
 use crate::windows::series::Head;
-use crate::{FeatureView, Part, Series, Source, Store, Summary, Topic};
+use crate::{Aggregate, FeatureView, Part, Series, Source, Store, Summary, Topic, Window};
 use schema::EntityKind;
 use schema::calendar::MINUTE_US;
 
@@ -20,10 +21,9 @@ impl Store {
             else {
                 return 0;
             };
-            let place = (view.entity(), topic, aggregate.part());
+            let place = (view.entity(), topic, aggregate.part_in(*window));
             let Some(demand) = self.demands.get(place) else { return 0 };
-            let window = window.filter(|_| aggregate.needs_tiles());
-            window.map_or(demand.since_us, |window| {
+            aggregate.tier_in(*window).map_or(demand.since_us, |window| {
                 let reach = &demand.reach;
                 let since_min = if aggregate.needs_values() {
                     reach.seen_since_min(window)
@@ -40,13 +40,13 @@ impl Store {
         &self,
         of: (EntityKind, usize),
         plan: &SeriesPlan,
-        topics: &[bool; 256],
+        topics: &TopicFilter,
         row: &mut Row<'_>,
     ) {
         let as_of_us = row.as_of_us;
         let Some(topic) = Topic::named(plan.kind.as_ref(), &self.kinds) else { return };
         let Some(values) = self.demands.get((of.0, topic, Part::Values)) else { return };
-        if !topics[usize::from(topic.code())] {
+        if !topics.may_have(topic) {
             return Self::read_nothing(plan, values.since_us, row);
         }
         let series = self.series_at(of, (topic, Part::Values), values, as_of_us);
@@ -69,11 +69,14 @@ impl Store {
                 .unwrap_or_else(|| Series::new(Head::new(place, 0)));
             read_values(plan, (&passed, values), last.at_us, row);
         }
-        for &(feature, aggregate, window) in &plan.devices {
-            let Some(demand) = demand(Part::Devices) else { continue };
-            let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
-            let series = self.series_at(of, (topic, Part::Devices), demand, as_of_us);
-            let value = series.and_then(|series| across_devices(&series, aggregate, start_us));
+        for &(feature, aggregate, window) in &plan.untiered {
+            let place = (topic, aggregate.part_in(window));
+            let Some(demand) = demand(place.1) else { continue };
+            let start_us = oldest_us(aggregate, window, row);
+            let series = self
+                .series_at(of, place, demand, as_of_us)
+                .unwrap_or_else(|| Series::new(Head::new(place, 0)));
+            let value = untiered(&series, aggregate, start_us, as_of_us);
             row.put_of(feature, value, last.at_us, start_us < demand.since_us);
         }
         let mut rhythm = None;
@@ -82,7 +85,7 @@ impl Store {
             if demand.reach.deepest() < Some(part.window) {
                 continue;
             }
-            let start_us = row.zones.start_us(part.window);
+            let start_us = row.edges.start_us(part.window);
             let is_partial = demand.reach.is_partial(part.window, start_us);
             let place = (topic, part.part);
             let series = self.series_at(of, place, demand, as_of_us);
@@ -97,15 +100,24 @@ impl Store {
         if since_us == i64::MIN {
             return;
         }
-        let parts = plan.parts.iter().map(|part| (part.feature, Some(part.window)));
+        let parts = plan.parts.iter().map(|part| (part.feature, part.aggregate, Some(part.window)));
         let windows = plan.windows.iter().flat_map(|(window, features)| {
-            features.iter().map(move |(feature, _)| (*feature, *window))
+            features.iter().map(move |(feature, aggregate)| (*feature, *aggregate, *window))
         });
-        let devices = plan.devices.iter().map(|(feature, _, window)| (*feature, *window));
-        for (feature, window) in windows.chain(parts).chain(devices) {
-            let start_us = window.map_or(i64::MIN, |window| row.zones.start_us(window));
+        for (feature, aggregate, window) in
+            windows.chain(parts).chain(plan.untiered.iter().copied())
+        {
+            let start_us = oldest_us(aggregate, window, row);
             row.put_of(feature, None, 0, start_us < since_us);
         }
+    }
+}
+
+/// The time of the oldest reading that a feature sees.
+fn oldest_us(aggregate: Aggregate, window: Option<Window>, row: &Row<'_>) -> i64 {
+    match aggregate {
+        Aggregate::Decayed(_, half_life) => half_life.start_us(row.as_of_us),
+        _ => window.map_or(i64::MIN, |window| row.edges.start_us(window)),
     }
 }
 
@@ -132,9 +144,9 @@ fn read_values(
             }
             continue;
         };
-        let start_us = row.zones.start_us(window);
+        let start_us = row.edges.start_us(window);
         let is_partial = values.reach.is_partial(window, start_us);
-        let is_kept = values.reach.deepest() >= Some(window);
+        let is_kept = window.has_hop_of_tier() && values.reach.deepest() >= Some(window);
         let summary = if is_kept {
             walk.down_to(start_us)
         } else {

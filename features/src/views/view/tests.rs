@@ -49,7 +49,7 @@ fn every_refusal_says_which_feature_and_why() {
         refusal("name = 'a'\nkind = 'Door'\naggregate = 'count'\nwindow = '1d'")
             .contains("feature a: kind")
     );
-    assert!(refusal("name = 'a'\nkind = 'door'\naggregate = 'mean'").contains("needs a window"));
+    assert!(refusal("name = 'a'\nkind = 'door'\naggregate = 'std'").contains("needs a window"));
     assert!(
         refusal("name = 'a'\nkind = 'door'\naggregate = 'avg'\nwindow = '1d'").contains("mean")
     );

@@ -6,7 +6,7 @@ use crate::windows::window::Window;
 use crate::windows::zones::ALWAYS_MIN;
 use proptest::prelude::*;
 use schema::Kind;
-use schema::calendar::{DAY_US, HOUR_US};
+use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 
 const NOW_US: i64 = 1_800_000_000_000_000;
 const PLACE: (Topic, Part) = (Topic::of(Kind::Door), Part::Values);

@@ -7,6 +7,7 @@ use schema::table::Cell;
 use super::{
     Parameter,
     guard::Checked,
+    parameter::parameter_count,
     pool::Pool,
     query::{Head, begin, classify, execute},
     scoped::Scoped,
@@ -86,13 +87,16 @@ fn describe_scoped(
     given: Option<Vec<Parameter>>,
 ) -> Result<Head, Error> {
     let prepare = || connection.prepare(&without_rows(statement)).map_err(|error| classify(&error));
-    scoped.begin(connection, pool, None)?;
-    let prepared = prepare()?;
-    let parameter_types = match given {
-        Some(_) => vec![DataType::Utf8; prepared.parameter_count()],
-        None => parameter_types(connection, &prepared, statement),
+    let parameter_types = if parameter_count(statement.runs()) == 0 {
+        Vec::new()
+    } else {
+        scoped.begin(connection, pool, None)?;
+        let prepared = prepare()?;
+        match given {
+            Some(_) => vec![DataType::Utf8; prepared.parameter_count()],
+            None => parameter_types(connection, &prepared, statement),
+        }
     };
-    drop(prepared);
     let is_guessed = given.is_none() && !parameter_types.is_empty();
     let sets = given.map_or_else(|| guesses(parameter_types.len()), |params| vec![params]);
     let mut log_index = 0;

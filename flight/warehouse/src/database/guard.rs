@@ -32,9 +32,11 @@ pub(crate) const WRITTEN_OUT_BYTES_MAX: usize = 4 << 20;
 const LAMBDAS_NESTED_MAX: usize = 8;
 /// The order of so many tables is found within the time of a query; that of twice as many takes minutes.
 const JOINS_MAX: usize = 128;
-/// Statements that were let through and are remembered, if they are short enough.
+/// Statements that were let through and are remembered, and their bytes in all. One with `features_at` is long.
 const VERDICTS_MAX: usize = 128;
-const VERDICT_BYTES_MAX: usize = 4096;
+const VERDICTS_BYTES_MAX: usize = 2 << 20;
+/// From this length on, planning a statement takes much longer than parsing it.
+const LONG_BYTES_MIN: usize = 4096;
 const READS_ONLY: &str = "only one SELECT (also WITH, VALUES, SHOW, DESCRIBE, SUMMARIZE, PIVOT, EXPLAIN) is answered; \
      reference tables are loaded by ingest, and CREATE VIEW keeps a query";
 
@@ -88,6 +90,8 @@ pub struct Checked {
     touched: Arc<OnceLock<Touched>>,
     #[serde(skip)]
     described: Arc<OnceLock<Described>>,
+    /// See [`Self::for_run`].
+    column_names: Vec<String>,
     /// The models of its calls of `predict`.
     #[serde(skip)]
     models: Vec<Registered>,
@@ -103,6 +107,7 @@ impl Checked {
             scoped: None,
             touched,
             described,
+            column_names: Vec::new(),
             models: Vec::new(),
         }
     }
@@ -162,6 +167,19 @@ impl Checked {
         &self.described
     }
 
+    /// A copy to run. A long statement without parameters that was described takes the names of its columns along, so
+    /// that it can run as a subquery, which would number those that are equal.
+    pub(super) fn for_run(&self) -> Self {
+        let is_long = self.runs().len() >= LONG_BYTES_MIN && !self.explains;
+        let known = self.described.get().filter(|it| is_long && it.parameters == 0);
+        let fields = known.iter().flat_map(|it| it.schema.fields());
+        Self { column_names: fields.map(|it| it.name().clone()).collect(), ..self.clone() }
+    }
+
+    pub(super) fn column_names(&self) -> &[String] {
+        &self.column_names
+    }
+
     /// Whether it reads the tables as they are, with nothing hidden.
     pub fn is_plain(&self) -> bool {
         self.scoped.is_none()
@@ -187,12 +205,15 @@ impl Verdicts {
     }
 
     pub(super) fn keep(&self, sql: &str, checked: &Checked) {
-        if sql.len() <= VERDICT_BYTES_MAX {
+        if sql.len() <= SQL_BYTES_MAX {
             let mut recent = self.recent.lock();
-            if recent.len() == VERDICTS_MAX {
-                recent.pop_back();
-            }
             recent.push_front((sql.into(), checked.clone()));
+            let mut bytes = 0;
+            recent.retain(|(text, _)| {
+                bytes += text.len();
+                bytes <= VERDICTS_BYTES_MAX
+            });
+            recent.truncate(VERDICTS_MAX);
         }
     }
 }
@@ -393,6 +414,16 @@ mod tests {
         let find = |sql| verdicts.find(sql, None);
         assert!(find("delete from t").is_none() && find("select 0").is_none());
         assert_eq!(find("select 1").unwrap().sql(), "select 1");
+    }
+
+    #[test]
+    fn long_statements_are_remembered_up_to_a_total() {
+        let (verdicts, long) = (Verdicts::default(), |at: usize| at.to_string().repeat(250_000));
+        (0..9).map(long).for_each(|sql| verdicts.keep(&sql, &Checked::own(&sql)));
+        assert_eq!(
+            [0, 1, 8].map(|at| verdicts.find(&long(at), None).is_some()),
+            [false, true, true]
+        );
     }
 
     #[test]

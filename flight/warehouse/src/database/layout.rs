@@ -55,6 +55,7 @@ pub fn sql_type(kind: ColumnType) -> &'static str {
         ColumnType::Date => "DATE",
         ColumnType::Texts => "VARCHAR[]",
         ColumnType::Ints => "BIGINT[]",
+        ColumnType::Vector => "FLOAT[]",
         ColumnType::Reasons => "STRUCT(feature VARCHAR, \"value\" DOUBLE, contrib DOUBLE)[]",
     }
 }

@@ -145,7 +145,6 @@ impl Database {
         live_tables::register(&connection).map_err(classify)?;
         let local_time = LocalTime::register(&connection).map_err(classify)?;
         predict_function::register(&connection).map_err(classify)?;
-        super::sweep_function::register(&connection).map_err(classify)?;
         planning_functions::register(&connection, id).map_err(classify)?;
         let lake = Lake::open(&connection, lake_dir, file, id).map_err(classify)?;
         let known = opening.relations.clone().filter(|_| existed);
@@ -206,6 +205,9 @@ impl Database {
             self.follow_zone(&writer, table)?;
         }
         if !recording.erasures.is_empty() {
+            self.pool.homes.history.clear();
+        }
+        if !recording.erasures.is_empty() || super::corrections::are_due(recording) {
             self.lake.refresh(&writer)?;
         }
         let mut changed = recording.upserts.iter().chain(&recording.deletes);

@@ -15,7 +15,7 @@ use arrow::{
 };
 use duckdb::{Connection, Statement, params_from_iter, types::Value};
 use futures::TryStreamExt as _;
-use schema::Class;
+use schema::{Class, table::Cell};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -40,6 +40,9 @@ use crate::{Error, LOCAL_TIMES_KEY, Lineage, WARNING_KEY, point_in_time::of_the_
 /// DuckDB gives 2,048 rows at a time; a message should be worth its journey.
 const BATCH_ROWS: usize = 64 * 1024;
 const BATCH_BYTES: usize = 8 << 20;
+/// DuckDB plans a statement with `now()` or a Parquet file when it is prepared, and again when it runs. One that is
+/// given to this as its parameter is planned once.
+const PLANNED_ONCE: &str = "FROM query(?)";
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum Task {
@@ -153,8 +156,13 @@ impl Run<'_> {
             }
             Task::Unsealed { after, through } => {
                 let sql = format!(
-                    "SELECT * FROM {} WHERE log_index > {after} AND log_index <= {through}",
-                    self.database.lake.open_table()
+                    "SELECT * FROM {} WHERE log_index > {after} AND log_index <= {through}{}",
+                    self.database.lake.open_table(),
+                    super::corrections::and_corrected_later(
+                        schema::lake::SEALED_TABLE,
+                        after,
+                        through
+                    )
                 );
                 self.run(connection, &Checked::own(&sql), &[Vec::new()])?
             }
@@ -185,12 +193,15 @@ impl Run<'_> {
         sets: &[Vec<Parameter>],
         log_index: u64,
     ) -> Result<(), Error> {
+        let mut names = checked.column_names().to_vec();
+        let is_wrapped = !names.is_empty() && sets.iter().all(Vec::is_empty);
+        let mut text = is_wrapped.then(|| [Parameter::Cell(Cell::Text(checked.runs().to_owned()))]);
         let mut statement = connection
-            .prepare(checked.runs())
+            .prepare(if is_wrapped { PLANNED_ONCE } else { checked.runs() })
             .map_err(|error| self.refused(connection, checked, &error))?;
         let rewritten = offsets::rewritten(connection, checked.runs(), sets)?;
-        let mut names = Vec::new();
         if let (Some(sql), Some(params)) = (&rewritten, sets.first()) {
+            text = None;
             statement = connection.prepare(sql).map_err(|error| classify(&error))?;
             // A column without an alias is named after its expression as the caller wrote it.
             names = column_names(connection, checked, params)?;
@@ -199,7 +210,8 @@ impl Run<'_> {
         let mut ready = Vec::new();
         let (mut rows, mut bytes) = (0, 0);
         for params in sets {
-            let own = execute(&mut statement, params, checked.runs())?;
+            let bound = text.as_ref().map_or(params.as_slice(), |text| text.as_slice());
+            let own = execute(&mut statement, bound, checked.runs())?;
             let schema = first.get_or_insert_with(|| {
                 let mut schema = with_log_index(&renamed(own, &names), log_index);
                 let local = self.local_times(checked, &schema);

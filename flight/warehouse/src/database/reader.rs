@@ -2,6 +2,8 @@
 
 mod constant;
 
+pub use constant::Constant;
+
 use std::sync::{Arc, atomic::Ordering};
 
 use arrow::datatypes::{DataType, SchemaRef};
@@ -100,7 +102,7 @@ impl Reader {
     /// The rows of a statement; it stops once there are more than `rows_max`.
     ///
     /// With `today`, the local day, the result is cached for readers with the same sight until a table that it read
-    /// changes. Pass it only for hearth's own SQL: a user's may be volatile in ways that are not detected.
+    /// changes. A user's SQL may be volatile in ways that are not detected, so pass it only if they ask for that.
     pub async fn fetch(
         &self,
         sql: &str,
@@ -158,7 +160,9 @@ impl Reader {
             batches.push(batch);
         }
         let (schema, log_index) = (Arc::clone(&answer.schema), answer.log_index);
-        Ok(Fetched { statement, schema, batches, log_index })
+        #[expect(clippy::disallowed_methods, reason = "the age of a result on this node")]
+        let computed_at = std::time::SystemTime::now();
+        Ok(Fetched { statement, schema, batches, log_index, computed_at })
     }
 
     /// Runs a statement that was checked before, once for each set of parameters. All of them see one
@@ -169,7 +173,7 @@ impl Reader {
         sets: Vec<Vec<Parameter>>,
     ) -> Result<Answer, Error> {
         self.has_made(statement)?;
-        let checked = statement.clone();
+        let checked = statement.for_run();
         let task = match self.written {
             Some(written) => {
                 let request = Request {
@@ -276,7 +280,7 @@ impl Reader {
         if statement.sight() == self.sight.as_ref() {
             return Ok(());
         }
-        Err(Error::Denied(
+        Err(Error::denied(
             "the statement was prepared with other rights; prepare it again".to_owned(),
         ))
     }

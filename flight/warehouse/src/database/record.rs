@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     begin_history::begin_history,
-    fill_org_month,
+    corrections, fill_org_month,
     first_load::FirstLoads,
     forget::{BLANK_OLD_QUERIES, FORGOTTEN, forget},
     held::CHUNK_ROWS,
@@ -148,6 +148,11 @@ impl Writer {
         if let Some(table) = civil::table("sensor_event") {
             let batches = event_batches(table, &recording.events);
             self.append_to(CATALOG, SCHEMA, stored_name(table, self.has_lake), batches)?;
+        }
+        if corrections::are_due(recording) {
+            let readings = super::lake::open_table(self.has_lake);
+            corrections::remove_old_rows(&self.connection, self.recorded, &readings)
+                .map_err(|error| broken(&error))?;
         }
         if let Some(before_us) = recording.samples_before_us {
             self.run(&format!("DELETE FROM hearth.civil.sample_packet WHERE recv_ts < make_timestamp({before_us}::BIGINT)"))?;

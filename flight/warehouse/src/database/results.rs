@@ -6,12 +6,13 @@
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
+    time::SystemTime,
 };
 
 use arrow::{array::RecordBatch, datatypes::SchemaRef};
 use parking_lot::Mutex;
 use schema::civil;
-use schema::dictionary::{Owner, belonging};
+use schema::dictionary::{self, Owner, belonging};
 use schema::site::{DECLARATIONS, REGISTERS};
 
 use super::{
@@ -30,13 +31,16 @@ const ENTRY_BYTES_MAX: usize = 4 << 20;
 /// The version that every result depends on.
 const ALL: &str = "";
 /// Tables that macros and access rules read without a statement naming them, or that rewrite others.
-const IMPLICIT: [&str; 5] = ["region_path", "restriction", zone::TABLE, DECLARATIONS, FORGOTTEN];
+const IMPLICIT: [&str; 6] =
+    [schema::correction::TABLE, "region_path", "restriction", zone::TABLE, DECLARATIONS, FORGOTTEN];
 /// What changes without a recording that names it.
-const VOLATILE: [&str; 15] = [
+const VOLATILE: [&str; 17] = [
     "current_date",
     "current_timestamp",
     "day_kind",
+    "features_at",
     "hearth_list",
+    "information_schema",
     "lake_file",
     "near_since",
     "now",
@@ -58,6 +62,7 @@ pub struct Fetched {
     pub batches: Vec<RecordBatch>,
     /// A recorded index at which the statement gives these rows.
     pub log_index: u64,
+    pub computed_at: SystemTime,
 }
 
 /// Everything that decides a result, apart from the tables.
@@ -204,12 +209,24 @@ pub(super) fn names_below(sql: &str) -> BTreeSet<String> {
     seen
 }
 
+fn is_volatile(name: &str) -> bool {
+    VOLATILE.contains(&name) || name.starts_with("hearth_live_")
+}
+
+/// A name in a statement, or in the views below it, that keeps its result out of the cache.
+pub fn volatile_input(sql: &str) -> Option<String> {
+    names_below(sql).into_iter().find(|name| is_volatile(name))
+}
+
 /// The tables that a statement may read, found by their names in it and in its views. A column with a table's name
 /// only makes the result expire sooner. `None` if it reads anything volatile.
 fn read(key: &Key) -> Option<BTreeSet<&'static str>> {
     let is_filtered =
         key.sight.as_ref().is_some_and(|it| it.regions.is_some() || it.hides_restricted);
     let mut open = Vec::from_iter(names(&key.sql));
+    // DuckDB also reads `FROM 'meal'`.
+    let texts = tokens(&key.sql).into_iter().filter_map(|it| Some(it.quoted()?.to_lowercase()));
+    open.extend(texts.filter(|text| dictionary::table(text).is_some()));
     if is_filtered {
         open.extend(PLACES.map(|(table, ..)| table.to_owned()));
         open.extend(["region", "benefit_claim"].map(str::to_owned));
@@ -218,7 +235,7 @@ fn read(key: &Key) -> Option<BTreeSet<&'static str>> {
     let mut tables: BTreeSet<_> = REGISTERS.into_iter().chain([ALL]).collect();
     let mut seen = BTreeSet::new();
     while let Some(name) = open.pop() {
-        if VOLATILE.contains(&name.as_str()) || name.starts_with("hearth_live_") {
+        if is_volatile(&name) {
             return None;
         }
         if !seen.insert(name.clone()) {
@@ -254,11 +271,18 @@ mod tests {
         }
         assert!(!tables.contains("register_history") && !tables.contains("meal"));
         assert!(!read(&key("FROM meal")).unwrap().contains("household"));
+        assert!(read(&key("FROM 'Meal'")).unwrap().contains("meal"));
         let sight = Sight { regions: Some(vec!["99".to_owned()]), ..Sight::all() };
         let limited = Key { sight: Some(Arc::new(sight)), ..key("FROM meal") };
         assert!(read(&limited).unwrap().contains("household"));
-        for sql in ["FROM feed_status", "FROM sensor_sample", "SELECT now()"] {
+        for sql in [
+            "FROM feed_status",
+            "FROM sensor_sample",
+            "SELECT now()",
+            "FROM information_schema.tables",
+        ] {
             assert_eq!(read(&key(sql)), None, "{sql}");
+            assert!(volatile_input(sql).is_some(), "{sql}");
         }
     }
 
@@ -270,6 +294,7 @@ mod tests {
             schema: Arc::new(arrow::datatypes::Schema::empty()),
             batches: Vec::new(),
             log_index: 0,
+            computed_at: SystemTime::UNIX_EPOCH,
         };
         let before = results.versions(&key(sql)).unwrap();
         let writing = results.write(None);

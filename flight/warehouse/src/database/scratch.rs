@@ -36,7 +36,6 @@ impl Scratch {
                 Connection::open_with_flags(super::paths::absolute(&folder.join(FILE)), config)
             })
             .map_err(|error| broken(&error))?;
-        super::sweep_function::register(&connection).map_err(|error| broken(&error))?;
         let scratch = Self { connection };
         scratch.run("SET TimeZone = 'UTC'; CREATE SCHEMA hearth.civil; USE hearth.civil")?;
         Ok(scratch)

@@ -96,8 +96,13 @@ mod tests {
         let column = |text| (text, Arc::new(StringArray::from(vec![text])) as ArrayRef);
         let batch = RecordBatch::try_from_iter(["row", "0.5", "DOUBLE"].map(column)).unwrap();
         let statement = crate::Checked::own("FROM meal");
-        let fetched =
-            Fetched { statement, schema: batch.schema(), batches: vec![batch], log_index: 0 };
+        let fetched = Fetched {
+            statement,
+            schema: batch.schema(),
+            batches: vec![batch],
+            log_index: 0,
+            computed_at: std::time::UNIX_EPOCH,
+        };
         let results = Results::default();
         let look_up = |sight| {
             let key = Key { day: 0, params: Vec::new(), sight, sql: String::new() };

@@ -29,8 +29,13 @@ impl LocalTime {
         let this = Self::default();
         register_scalar::<Convert<true>>(connection, "hearth_local_us", &this)?;
         register_scalar::<Convert<false>>(connection, "hearth_utc_us", &this)?;
+        super::sweep_function::register(connection, &this)?;
         this.reload(connection)?;
         Ok(this)
+    }
+
+    pub(super) fn zone(&self) -> Zone {
+        self.0.read().clone()
     }
 
     pub(super) fn reload(&self, connection: &Connection) -> duckdb::Result<()> {
@@ -79,7 +84,7 @@ impl<const TO_LOCAL: bool> VArrowScalar for Convert<TO_LOCAL> {
     type State = LocalTime;
 
     fn invoke(state: &LocalTime, input: RecordBatch) -> Result<ArrayRef, Box<dyn StdError>> {
-        let zone = state.0.read().clone();
+        let zone = state.zone();
         let times = input.column(0).as_primitive_opt::<Int64Type>().ok_or("a time is a BIGINT")?;
         let convert = |us| if TO_LOCAL { zone.local_us(us) } else { zone.instant_us(us) };
         Ok(Arc::new(times.unary::<_, Int64Type>(convert)))

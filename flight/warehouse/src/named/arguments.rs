@@ -95,7 +95,7 @@ pub(super) fn name_and_value<'a, 'b>(item: Words<'a, 'b>) -> (Option<String>, Wo
 }
 
 /// The words as SQL, without comments.
-fn joined(words: Words<'_, '_>) -> String {
+pub(super) fn joined(words: Words<'_, '_>) -> String {
     let gap = |at: usize| if at > 0 && words[at - 1].end() < words[at].start { " " } else { "" };
     words.iter().enumerate().flat_map(|(at, word)| [gap(at), word.text]).collect()
 }

@@ -7,8 +7,8 @@ use crate::{
 
 /// Where a name says no schema.
 const OWN: &str = "own";
-const HOW: &str = "write CREATE [OR REPLACE] [PRIVATE] VIEW own.name AS SELECT ..., ALTER VIEW own.name RENAME TO \
-     other, or DROP VIEW [IF EXISTS] own.name";
+const HOW: &str = "write CREATE [OR REPLACE] [PRIVATE] [MATERIALIZED] VIEW own.name AS SELECT ..., ALTER VIEW \
+     own.name RENAME TO other, or DROP VIEW [IF EXISTS] own.name";
 
 /// Names are `schema.name`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +38,8 @@ pub struct Definition {
     pub is_report: bool,
     pub text: String,
     pub is_private: bool,
+    /// The view's result is kept.
+    pub is_materialized: bool,
     pub schedule: Option<String>,
     pub if_there: IfThere,
 }
@@ -92,7 +94,9 @@ impl Change {
         let verb = words.next(Token::name).unwrap_or_default();
         let replaces = words.take(&["or", "replace"]);
         let is_private = words.take(&["private"]);
-        let kind = words.next(Token::name).unwrap_or_default();
+        let is_materialized = words.take(&["materialized", "view"]);
+        let kind = if is_materialized { Some("view".to_owned()) } else { words.next(Token::name) };
+        let kind = kind.unwrap_or_default();
         let change = match (verb.as_str(), kind.as_str()) {
             ("create", "schema") if !words.0.iter().any(|word| word.text == ";") => {
                 Some(Self::Nothing)
@@ -105,7 +109,15 @@ impl Change {
                 };
                 let is_report = kind == "report";
                 definition(sql, &mut words, is_report).map(|(name, schedule, text)| {
-                    Self::Keep(Definition { name, is_report, text, is_private, schedule, if_there })
+                    Self::Keep(Definition {
+                        name,
+                        is_report,
+                        text,
+                        is_private,
+                        is_materialized,
+                        schedule,
+                        if_there,
+                    })
                 })
             }
             ("alter", "view" | "report") => rename(&mut words).filter(|_| words.0.is_empty()),

@@ -5,10 +5,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use schema::table::ColumnType;
 
 use super::{
-    places::{Name, tables},
+    measures::{
+        conditions::{Membership, conjuncts},
+        select::split_before,
+    },
+    places::{Name, has_alias, tables},
     put,
 };
 use crate::database::lexer::tokens;
+
+const ENDS_WHERE: [&str; 13] = [
+    ")",
+    ";",
+    "except",
+    "fetch",
+    "group",
+    "having",
+    "intersect",
+    "limit",
+    "offset",
+    "order",
+    "qualify",
+    "union",
+    "window",
+];
 
 /// A named query in a catalogue.
 #[derive(Clone, Debug)]
@@ -48,6 +68,32 @@ fn catalogue_view(name: &Name) -> Option<&str> {
 /// The views of `information_schema` that a statement reads.
 pub fn catalogue_views(sql: &str) -> BTreeSet<String> {
     tables(&tokens(sql)).iter().filter_map(catalogue_view).map(str::to_owned).collect()
+}
+
+/// Leaves out the tables that a statement's WHERE excludes by their name or schema, if it reads this view of
+/// `information_schema` once and without a join.
+pub fn retain_wanted(sql: &str, view: &str, listed: &mut Vec<Listed>) {
+    let words = tokens(sql);
+    let mut reads = tables(&words).into_iter().filter(|it| catalogue_view(it) == Some(view));
+    let (Some(read), None) = (reads.next(), reads.next()) else { return };
+    let clauses = match &words[read.words.end..] {
+        [word, _, clauses @ ..] if word.is("as") => clauses,
+        behind @ [_, clauses @ ..] if has_alias(behind, 0) => clauses,
+        clauses => clauses,
+    };
+    let [keyword, clauses @ ..] = clauses else { return };
+    if !(words[read.words.start - 1].is("from") && keyword.is("where")) {
+        return;
+    }
+    let tests =
+        conjuncts(split_before(clauses, &ENDS_WHERE).0).into_iter().filter_map(Membership::read);
+    for test in tests.filter(|it| !it.is_negated) {
+        match test.column.as_str() {
+            "table_name" => listed.retain(|it| test.values.contains(&it.name)),
+            "table_schema" => listed.retain(|it| test.values.contains(&it.schema)),
+            _ => {}
+        }
+    }
 }
 
 /// The statement with queries in the place of these views.

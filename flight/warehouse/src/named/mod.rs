@@ -5,6 +5,7 @@
 mod arguments;
 mod change;
 pub(crate) mod listed;
+mod measures;
 mod places;
 mod template;
 #[cfg(test)]
@@ -17,6 +18,7 @@ use schema::sql::identifier;
 
 pub use arguments::{Argument, with_arguments};
 pub use change::{Change, Definition, IfThere};
+pub use measures::{ColumnRole, MeasureColumn};
 pub use template::Template;
 
 use places::{Name, defines, has_alias, tables};
@@ -38,11 +40,18 @@ pub const METRICS: &str = "metrics";
 
 tokio::task_local! {
     static WANTS_ROWS: bool;
+    /// The view that is being made, also for what a name writes out by itself.
+    static MAKING: String;
 }
 
 /// Expands statements that will be checked or described but not run, so that names need not compute any rows.
 pub fn for_columns<F: Future>(work: F) -> impl Future<Output = F::Output> {
     WANTS_ROWS.scope(false, Box::pin(work))
+}
+
+/// Expands statements with their rows, also within [`for_columns`].
+pub fn for_rows<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    WANTS_ROWS.scope(true, Box::pin(work))
 }
 
 /// False within [`for_columns`].
@@ -62,6 +71,11 @@ pub trait Names: Send + Sync {
         at_us: Option<i64>,
     ) -> Result<Option<String>, Error>;
 
+    /// The columns of `metrics.FAMILY`, if that is a table of measures.
+    fn measure_table(&self, _family: &str) -> Result<Option<Vec<MeasureColumn>>, Error> {
+        Ok(None)
+    }
+
     /// What catalogues list.
     fn listed(&self) -> Vec<listed::Listed> {
         Vec::new()
@@ -79,13 +93,19 @@ pub trait Names: Send + Sync {
 /// The statement with every name written out. `making` is the view that it is to become, which it must not rest on.
 pub async fn write_out(sql: &str, names: &dyn Names, making: &str) -> Result<String, Error> {
     let at_us = moment_of(sql)?.map(|(_, at_us)| at_us);
+    let making = MAKING.try_with(String::clone).unwrap_or_else(|_| making.to_owned());
     let mut sql = sql.to_owned();
     for _ in 0..=DEPTH_MAX {
         let words = tokens(&sql);
+        if let Some(with_calls) = measures::rewritten(&sql, &words, names)? {
+            sql = with_calls;
+            continue;
+        }
         // The columns of a pivot are values in the rows.
         let rows =
             wants_rows() || words.iter().any(|word| word.is_one_of(&["pivot", "pivot_wider"]));
-        let found = WANTS_ROWS.scope(rows, queries(&words, names, (at_us, making))).await?;
+        let found = WANTS_ROWS.scope(rows, queries(&words, names, at_us));
+        let found = MAKING.scope(making.clone(), found).await?;
         if found.is_empty() {
             return Ok(sql);
         }
@@ -108,12 +128,12 @@ fn calls(words: &[Token<'_>]) -> Vec<Name> {
 async fn queries(
     words: &[Token<'_>],
     names: &dyn Names,
-    (at_us, making): (Option<i64>, &str),
+    at_us: Option<i64>,
 ) -> Result<Vec<Found>, Error> {
     let (mut found, mut bytes) = (Vec::new(), words.last().map_or(0, Token::end));
     for mut table in calls(words) {
         let name = table.parts.join(".");
-        if name == making {
+        if MAKING.with(|making| name == *making) {
             return Err(Error::Query(format!("{name} would rest on itself")));
         }
         let positional: &[&str] = if name == METRICS { &["measures", "by"] } else { &[] };

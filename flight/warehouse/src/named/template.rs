@@ -2,7 +2,7 @@
 //!
 //! Arguments decide which SQL a name stands for, so such a statement is expanded only once its values are known.
 
-use super::{arguments, calls, edited};
+use super::{arguments, calls, edited, measures};
 use crate::database::lexer::{Token, tokens, trimmed};
 use crate::{Error, Parameter, moment_of};
 use schema::table::Cell;
@@ -109,13 +109,23 @@ impl Template {
     }
 }
 
-/// The byte ranges of the argument values that contain a parameter.
+/// The byte ranges of the argument values that contain a parameter. The conditions on a table of measures become
+/// arguments, so beside such a table every parameter is one.
 fn bound_arguments(words: &[Token<'_>]) -> Vec<std::ops::Range<usize>> {
-    let lists = calls(words).into_iter().filter_map(|call| arguments::split(words, call.words.end));
-    lists
+    let calls = calls(words);
+    let lists = calls.iter().filter_map(|call| arguments::split(words, call.words.end));
+    let mut values: Vec<_> = lists
         .flat_map(|(items, _)| items)
         .map(|item| arguments::name_and_value(item).1)
         .filter(|value| value.iter().any(|word| word.parameter().is_some()))
         .filter_map(|value| Some(value.first()?.start..value.last()?.end()))
-        .collect()
+        .collect();
+    if calls.iter().any(|call| measures::family(call).is_some()) {
+        let others = words.iter().filter(|word| {
+            word.parameter().is_some() && !values.iter().any(|it| it.contains(&word.start))
+        });
+        let others: Vec<_> = others.map(|word| word.start..word.end()).collect();
+        values.extend(others);
+    }
+    values
 }

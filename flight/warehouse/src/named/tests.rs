@@ -103,6 +103,10 @@ fn changes_are_read_as_dbt_writes_them() {
     };
     assert!(report.is_report && report.is_private && report.if_there == IfThere::Replace);
     assert_eq!((&*report.name, &*report.text), ("own.r", "id='r' "));
+    assert!(!view.is_materialized);
+    let kept = read("CREATE PRIVATE MATERIALIZED VIEW IF NOT EXISTS m AS FROM meal");
+    assert!(matches!(kept, Some(Change::Keep(it)) if it.is_materialized && it.text == "FROM meal"));
+    assert_eq!(read("drop materialized view m"), read("drop view m"));
     let (name, to) = ("marts.a".to_owned(), "marts.b".to_owned());
     assert_eq!(
         read("alter view marts.a rename to \"b\""),
@@ -139,4 +143,35 @@ fn garbage_is_written_out_or_refused() {
         "FROM metrics([?, 'a'], until := $2 - 1) WHERE x > $y AS OF '2026-01-01'",
     ];
     fuzz::Target::new("names in SQL", named).taking(examples).run();
+}
+
+#[test]
+fn only_the_tables_that_a_where_lets_pass_are_described() {
+    let wanted = |sql: &str| {
+        let table = |(schema, name): (&str, &str)| listed::Listed {
+            schema: schema.to_owned(),
+            name: name.to_owned(),
+            remark: String::new(),
+        };
+        let mut tables = [("own", "a"), ("own", "b"), ("planning", "c")].map(table).to_vec();
+        listed::retain_wanted(
+            &sql.replace('@', "information_schema.columns"),
+            "columns",
+            &mut tables,
+        );
+        tables.into_iter().map(|it| it.name).collect::<String>()
+    };
+    for (sql, names) in [
+        ("FROM @ WHERE table_name = 'a'", "a"),
+        ("FROM @ AS c WHERE table_schema = 'own' AND table_name IN ('b', 'c') ORDER BY 1", "b"),
+        ("FROM (FROM @ c WHERE table_name = 'c') WHERE true OR false", "c"),
+        ("FROM @", "abc"),
+        ("FROM @ WHERE table_name <> 'a'", "abc"),
+        ("FROM @ WHERE table_name = 'a' OR table_name = 'b'", "abc"),
+        ("FROM @ WHERE table_name = 'A' COLLATE NOCASE", "abc"),
+        ("FROM @ WHERE table_name = 'a' UNION FROM @", "abc"),
+        ("FROM t FULL JOIN @ USING (table_name) WHERE table_name = 'a'", "abc"),
+    ] {
+        assert_eq!(wanted(sql), names, "{sql}");
+    }
 }

@@ -72,18 +72,42 @@ impl RecordedReadings {
     }
 }
 
+/// A test that every event passes which counts for one of a list of keys.
+fn may_count_for(entity: EntityKind, keys: &str) -> String {
+    let cells = |column: &str, register: &str, test: &str| {
+        format!(
+            "SELECT cells->>'{column}' FROM hearth.civil.register_history WHERE register = '{register}' AND {test}"
+        )
+    };
+    match entity {
+        EntityKind::Device => format!("device_id IN ({keys})"),
+        EntityKind::Dwelling => format!("dwelling_id IN ({keys})"),
+        _ => {
+            let households = cells("household_id", "resident", &format!("key IN ({keys})"));
+            let homes = cells("dwelling_id", "household", &format!("key IN ({households})"));
+            let is_wearer = format!("(cells->>'resident_key') IN ({keys})");
+            let worn = cells("device_id", schema::derived::ATTRIBUTION.name, &is_wearer);
+            format!("(dwelling_id IN ({homes}) OR device_id IN ({worn}) OR device_id IN ({keys}))")
+        }
+    }
+}
+
 fn sql(needs: &Needs, Range { start, end }: &Range<u64>) -> String {
-    let Needs { entity, kinds, windows_from_us, until_us, sequence_reach_us } = needs;
+    let Needs { entity, keys, kinds, windows_from_us, until_us, sequence_reach_us, selections } =
+        needs;
     let mut wanted = format!("log_index > {start} AND log_index <= {end}");
     if let Some(kinds) = kinds {
         let kinds: Vec<String> = kinds.iter().map(|kind| text(kind)).collect();
         let _ = write!(wanted, " AND kind IN ({})", kinds.join(", "));
     }
-    let mut sql = readings::of_everybody(
-        *entity,
-        Some(*end),
-        &format!("{EVENTS_OF}({start}, {end}) WHERE {wanted}"),
-    );
+    let events = super::records::beside(&format!("{EVENTS_OF}({start}, {end})"), selections);
+    let mut events = format!("{events} WHERE {wanted}");
+    if let Some(keys) = keys {
+        let keys = keys.iter().map(|key| text(key)).collect::<Vec<_>>().join(", ");
+        let _ = write!(events, " AND {}", may_count_for(*entity, &keys));
+        let _ = write!(wanted, " AND entity IN ({keys})");
+    }
+    let mut sql = readings::of_everybody(*entity, Some(*end), &events, selections);
     let _ = write!(
         sql,
         ",\nhearth_wanted AS (SELECT entity, kind, us, micros, device_id FROM hearth_own WHERE {wanted} AND us <= {until_us})\n\

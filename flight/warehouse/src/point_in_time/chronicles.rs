@@ -73,9 +73,7 @@ impl Chronicles {
             Aggregate::Min => ("min", units(&made)),
             Aggregate::Max => ("max", units(&made)),
             Aggregate::Last => ("last", Packed::value_of(&made)),
-            Aggregate::Percentile(percent) => {
-                ("list", super::statistics::percentile(&made, percent))
-            }
+            Aggregate::Percentile(percent) => ("list", percentile(&made, percent)),
             // The only one that is left: a view with another one is refused.
             _ => ("count", format!("CAST(a.at_us - {newest} AS DOUBLE) / 1e6")),
         };
@@ -264,4 +262,16 @@ fn time_us(table: &Table, column: usize) -> String {
         ),
         _ => format!("CAST({cell} AS BIGINT)"),
     }
+}
+
+/// Interpolates between the two nearest ranks of a list of millionths.
+fn percentile(list: &str, percent: u8) -> String {
+    let position = format!("(greatest(list_count({list}) - 1, 0) * {percent})");
+    let nearest = format!(
+        "list_select(list_sort({list}), [{position} // 100 + 1, ({position} + 99) // 100 + 1])"
+    );
+    let weighted = format!(
+        "list_transform({nearest}, lambda x, nth: x::HUGEINT * if(nth = 1, 100 - {position} % 100, {position} % 100))"
+    );
+    format!("{} / 100", units(&format!("list_sum({weighted})")))
 }

@@ -17,11 +17,6 @@ impl Clock {
         }
     }
 
-    /// Whole hours, plus 24 so that the division rounds down.
-    pub(super) fn offset_h(self, at_us: &str) -> String {
-        format!("(({} + 86400000000) // 3600000000)", self.offset_us(at_us))
-    }
-
     pub(super) fn field(self, field: ClockField, at_us: &str) -> String {
         let minute = format!("({} // 60000000)", self.local_us(at_us));
         match field {

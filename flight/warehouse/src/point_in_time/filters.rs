@@ -45,15 +45,12 @@ impl Filters {
 /// A test for the readings of one kind, or for every reading once.
 pub(super) fn is_of(kind: Option<KindName>) -> String {
     kind.map_or_else(
-        || format!("NOT starts_with(kind, '{PREFIX}')"),
+        || {
+            format!(
+                "NOT (starts_with(kind, '{PREFIX}') OR starts_with(kind, '{}'))",
+                schema::selection::PREFIX
+            )
+        },
         |it| format!("kind = {}", text(it.as_str())),
     )
-}
-
-/// A test for the readings of some kinds. `None` if one of them is every kind.
-pub(super) fn is_any_of<'a>(
-    kinds: impl IntoIterator<Item = &'a Option<KindName>>,
-) -> Option<String> {
-    let tests: Option<Vec<_>> = kinds.into_iter().map(|it| it.map(|_| is_of(*it))).collect();
-    tests.map(|all| all.iter().fold("(false".to_owned(), |all, it| format!("{all} OR {it}")) + ")")
 }

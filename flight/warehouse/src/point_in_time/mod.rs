@@ -1,27 +1,25 @@
 //! Features as they were at a moment: SQL over the recorded events and register rows, written from a
-//! view. Nothing of the online store is in here, so what both say alike is no accident.
+//! view. The aggregates of readings are computed by the store's own formulas.
 
 mod apart;
 mod backfill;
 pub(crate) mod call;
 mod chronicles;
 mod clock;
-mod devices;
 mod earlier;
-mod episodes;
 mod expression;
 mod filters;
+mod joins;
 mod options;
 mod readings;
+mod records;
 mod registers;
 mod replay;
-mod rhythm;
 mod scores;
 mod sequences;
 mod sql;
-mod statistics;
+mod stored;
 mod sweeps;
-mod tiles;
 mod timeline;
 mod windows;
 mod worked;
@@ -33,5 +31,6 @@ pub use options::{Expiry, Options, ZONELESS_KEY};
 pub use replay::{RecordedBatches, RecordedInput, RecordedInputs};
 pub(crate) use sql::of_the_list;
 pub use sql::{Give, Question, features_sql};
+pub use stored::{EventName, StoredEvents};
 
 use schema::sql::literal as text;

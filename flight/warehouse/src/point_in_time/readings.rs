@@ -1,14 +1,16 @@
 //! Which readings count for which row of the list: those received by the time it was known, of the
 //! device or the dwelling itself, or of the dwelling where the resident lived when they came in. A body
-//! reading counts only for the resident to whom the state attributed it.
+//! reading counts only for the resident to whom the state attributed it, and a record for the one whom it names.
 
 use std::fmt::Write as _;
 
-use schema::EntityKind;
+use features::FeatureView;
 use schema::derived::ATTRIBUTION;
 use schema::event::{CLOCK_AHEAD_US, NO_SIGNAL};
+use schema::{EntityKind, Selection, selection};
 
 use super::filters::Filters;
+use super::records;
 use crate::database::lake::{IN_ORDER, MIXED};
 
 /// Room for the events of one log entry between it and the next.
@@ -18,19 +20,33 @@ const END: i64 = i64::MAX;
 /// The time given to a reading that counts for nothing. It is in no window, but makes its entity known, as online.
 const NEVER_US: i64 = 1 << 60;
 
-/// Adds `hearth_own`: the recorded readings of the list's entities.
-pub(super) fn write(sql: &mut String, entity: EntityKind, through: Option<u64>, filters: &Filters) {
-    attribute(sql, entity, through, "hearth.civil.sensor_event", filters);
+/// Adds `hearth_own`: the recorded readings of the list's entities. Each is known from `got_us` until before `gone_us`.
+pub(super) fn write(sql: &mut String, view: &FeatureView, through: Option<u64>, filters: &Filters) {
+    let selections: Vec<_> =
+        view.definitions().iter().filter_map(|it| it.selection.as_ref()).collect();
+    let events = records::versions(&selections, through);
+    attribute(sql, view.entity(), through, &events, !selections.is_empty(), filters);
 }
 
 /// Adds `hearth_heard`: the rows of the list whose entity is not in its register, but is known by a reading. So is one
 /// whose clock runs ahead, although that reading is in no window yet.
-pub(super) fn write_heard(sql: &mut String) {
-    sql.push_str(
+/// A record makes its resident known, and its other keys as devices.
+pub(super) fn write_heard(sql: &mut String, entity: EntityKind, through: Option<u64>) {
+    let cut = through.map_or_default(|last| format!(" AND log_index <= {last}"));
+    let (key, is_named) = match entity {
+        EntityKind::Device => ("unnest(json_extract_string(keys, '$[*]'))", "true"),
+        EntityKind::Resident => ("resident_key", "resident_key IS NOT NULL"),
+        _ => ("NULL", "false"),
+    };
+    let _ = write!(
+        sql,
         ",\nhearth_unlisted AS MATERIALIZED (SELECT a.* FROM hearth_ask AS a LEFT JOIN hearth_row_0 USING (ask) WHERE cells IS NULL),\n\
          hearth_heard AS (SELECT ask, log_index FROM hearth_unlisted AS a ASOF JOIN (\
          SELECT entity, got_us, min(min(least(us, got_us))) OVER so_far AS first_us, min(min(log_index)) OVER so_far AS log_index \
-         FROM hearth_own SEMI JOIN hearth_unlisted USING (entity) GROUP BY entity, got_us \
+         FROM (SELECT entity, got_us, us, log_index FROM hearth_own UNION ALL \
+         SELECT {key}, epoch_us(recv_ts), epoch_us(ts), log_index \
+         FROM (SELECT keys, resident_key, recv_ts, ts, log_index FROM hearth.civil.event_record UNION ALL \
+         SELECT keys, resident_key, event_recv_ts, ts, event_index FROM hearth.civil.event_correction) WHERE {is_named}{cut}) AS heard SEMI JOIN hearth_unlisted USING (entity) GROUP BY entity, got_us \
          WINDOW so_far AS (PARTITION BY entity ORDER BY got_us)) AS e \
          ON e.entity = a.entity AND epoch_us(a.known) >= e.got_us WHERE first_us <= at_us)",
     );
@@ -41,19 +57,35 @@ pub(super) fn event_us() -> String {
     format!("epoch_us(if(epoch_us(ts) > epoch_us(recv_ts) + {CLOCK_AHEAD_US}, recv_ts, ts))")
 }
 
-/// Begins a query with `hearth_own` for all entities: of these events, which are a table with a condition.
-pub(super) fn of_everybody(entity: EntityKind, through: Option<u64>, events: &str) -> String {
+/// Begins a query with `hearth_own` for all entities: of these events, which are a table with a condition. It has
+/// the readings of `selections` too.
+pub(super) fn of_everybody(
+    entity: EntityKind,
+    through: Option<u64>,
+    events: &str,
+    selections: &[Selection],
+) -> String {
     let keys = match entity {
         EntityKind::Device => "device_id AS entity FROM hearth_range",
         EntityKind::Dwelling => "dwelling_id AS entity FROM hearth_range",
         _ => "key AS entity FROM hearth.civil.register_history WHERE register = 'resident'",
     };
+    let has_records = !selections.is_empty();
+    let named = (has_records && entity == EntityKind::Resident).then(|| {
+        format!(" UNION SELECT device_id FROM hearth_range AS e WHERE {}", is_of_record())
+    });
+    let named = named.unwrap_or_default();
     let mut sql = format!(
-        "WITH hearth_range AS (SELECT device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index \
-         FROM {events}),\nhearth_ask AS (SELECT {keys})"
+        "WITH hearth_range AS (SELECT device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index, \
+         {END} AS gone_us FROM {events}),\nhearth_ask AS (SELECT {keys}{named})"
     );
-    attribute(&mut sql, entity, through, "hearth_range", &Filters::default());
+    attribute(&mut sql, entity, through, "hearth_range", has_records, &Filters::default());
     sql
+}
+
+/// Whether the reading `e` was selected from a record. Its `device_id` is then the selection's key.
+fn is_of_record() -> String {
+    format!("starts_with(e.kind, '{}')", selection::PREFIX)
 }
 
 /// Adds `hearth_own`: the rows of `events`, once for each entity of `hearth_ask` that they count for.
@@ -62,21 +94,32 @@ fn attribute(
     entity: EntityKind,
     through: Option<u64>,
     events: &str,
+    has_records: bool,
     filters: &Filters,
 ) {
+    let cut = through.map_or_else(String::new, |last| format!(" AND e.log_index <= {last}"));
     let from = if entity == EntityKind::Resident {
         homes(sql, through, events);
         wearers(sql, through);
-        "SELECT e.*, coalesce(e.place <= b.since, true) AS is_own \
+        let mut from = "SELECT e.*, coalesce(e.place <= b.since, true) AS is_own \
          FROM (SELECT h.entity, e.* FROM hearth_home AS h JOIN hearth_event AS e \
          ON e.dwelling_id = h.dwelling AND e.place > h.since AND e.place <= h.until) AS e \
          LEFT JOIN hearth_body AS b USING (device_id, kind) \
          UNION ALL SELECT w.entity, e.*, true FROM hearth_worn AS w JOIN hearth_event AS e \
          ON e.device_id = w.device_id AND e.kind = w.kind AND e.place > w.since AND e.place <= w.until"
-            .to_owned()
+            .to_owned();
+        if has_records {
+            let _ = write!(
+                from,
+                " UNION ALL SELECT h.entity, e.device_id, e.dwelling_id, e.kind, e.ts, e.recv_ts, e.value, e.quality, \
+                 e.log_index, e.gone_us, 0, true FROM (SELECT DISTINCT entity FROM hearth_ask) AS h \
+                 JOIN {events} AS e ON e.device_id = h.entity AND {}{cut}",
+                is_of_record()
+            );
+        }
+        from
     } else {
         let own = if entity == EntityKind::Device { "device_id" } else { "dwelling_id" };
-        let cut = through.map_or_else(String::new, |last| format!(" AND e.log_index <= {last}"));
         format!(
             "SELECT h.entity, e.*, true AS is_own FROM (SELECT DISTINCT entity FROM hearth_ask) AS h \
              JOIN {events} AS e ON e.{own} = h.entity{cut}"
@@ -85,7 +128,7 @@ fn attribute(
     let us = event_us();
     let own = format!(
         "SELECT e.entity, e.device_id, if(counts, e.kind, '') AS kind, e.log_index, \
-         epoch_us(e.recv_ts) AS got_us, \
+         epoch_us(e.recv_ts) AS got_us, e.gone_us, \
          if(counts, {us}, {NEVER_US}) AS us, CAST(e.value * 1e6 AS BIGINT) AS micros \
          FROM (SELECT *, is_own AND quality IS DISTINCT FROM '{NO_SIGNAL}' AS counts FROM ({from})) AS e"
     );
@@ -145,9 +188,9 @@ fn homes(sql: &mut String, through: Option<u64>, events: &str) {
          least(m.until, o.until) AS until FROM hearth_member AS m JOIN hearth_house AS o USING (household) \
          WHERE o.dwelling IS NOT NULL AND greatest(m.since, o.since) < least(m.until, o.until)),\n\
          hearth_mixed AS MATERIALIZED ({MIXED}),\n\
-         hearth_event AS NOT MATERIALIZED (SELECT {columns}, log_index * {PLACES} + 1 AS place FROM {events} \
+         hearth_event AS NOT MATERIALIZED (SELECT {columns}, gone_us, log_index * {PLACES} + 1 AS place FROM {events} \
          WHERE log_index NOT IN (SELECT log_index FROM hearth_mixed){cut} UNION ALL \
-         SELECT {columns}, log_index * {PLACES} + row_number() OVER (PARTITION BY log_index ORDER BY recorded) AS place \
+         SELECT {columns}, {END}, log_index * {PLACES} + row_number() OVER (PARTITION BY log_index ORDER BY recorded) AS place \
          FROM {IN_ORDER} WHERE log_index IN (SELECT log_index FROM hearth_mixed){cut})"
     );
 }

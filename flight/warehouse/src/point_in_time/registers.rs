@@ -1,6 +1,7 @@
 //! Register cells in SQL: the row as it stood when it was known, found by the entity's key or by what
 //! the row before it names.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use features::{ColumnPath, FeatureView, Transform};
@@ -14,6 +15,8 @@ use super::{earlier, sql::Made, text};
 pub(super) const PLACE: &str = "h.log_index * 16777216 + h.seq";
 /// The column that says since when a register row holds.
 const HELD: &str = "as_of";
+/// More declared columns of one row than this share their joins, of which a statement may have only so many.
+const COLUMNS_APART_MAX: usize = 16;
 
 /// One row that is looked at for each row of the list.
 struct Row {
@@ -24,13 +27,26 @@ struct Row {
     key_suffix: String,
     /// The field, if it is of a declared table that is found by its own key.
     own_field: Option<String>,
+    /// Other SQL joins `hearth_row_N`.
+    is_followed: bool,
+}
+
+impl Row {
+    /// The SQL of its key without the suffix, and of the asks with the row that holds that key.
+    fn source(&self) -> (String, String) {
+        let Some((from, column)) = self.from else {
+            return ("a.entity".to_owned(), "hearth_ask AS a".to_owned());
+        };
+        let key = if self.own_field.is_some() { linked_key(from) } else { cell(from, column) };
+        (key, format!("hearth_ask AS a JOIN hearth_row_{from} AS r{from} ON r{from}.ask = a.ask"))
+    }
 }
 
 /// The rows that a view reads, the entity's own first.
 pub(super) struct Registers {
     rows: Vec<Row>,
-    /// The SQL of each text feature, in the order of the view.
-    pub(super) texts: Vec<String>,
+    /// The SQL of each text or vector feature, in the order of the view.
+    pub(super) payloads: Vec<String>,
 }
 
 impl Registers {
@@ -41,15 +57,24 @@ impl Registers {
         } else {
             view.entity().table()
         };
-        let own =
-            table.map(|table| Row { table, from: None, key_suffix: String::new(), own_field });
-        Self { rows: own.into_iter().collect(), texts: Vec::new() }
+        let (key_suffix, is_followed) = (String::new(), true);
+        let own = table.map(|table| Row { table, from: None, key_suffix, own_field, is_followed });
+        Self { rows: own.into_iter().collect(), payloads: Vec::new() }
     }
 
     /// Adds the rows on a path; gives the last of them, and the column where the path ends.
     pub(super) fn follow(&mut self, path: &ColumnPath) -> Option<(usize, &'static Column)> {
+        let found = self.add(path)?;
+        self.rows[found.0].is_followed = true;
+        Some(found)
+    }
+
+    fn add(&mut self, path: &ColumnPath) -> Option<(usize, &'static Column)> {
         let (mut from, mut at, mut last) = (None, 0, None);
         for (step, site) in path.steps_with_fields() {
+            if last.is_some() {
+                self.rows[at].is_followed = true;
+            }
             let own_field = site.filter(|it| it.has_own_key()).map(|it| it.field.clone());
             let key_suffix = site
                 .filter(|_| own_field.is_none())
@@ -61,7 +86,8 @@ impl Registers {
                     && (&row.key_suffix, &row.own_field) == (&key_suffix, &own_field)
             });
             at = found.unwrap_or_else(|| {
-                self.rows.push(Row { table: step.table, from, key_suffix, own_field });
+                let (table, is_followed) = (step.table, false);
+                self.rows.push(Row { table, from, key_suffix, own_field, is_followed });
                 self.rows.len() - 1
             });
             let column = &step.table.columns[step.column];
@@ -72,13 +98,15 @@ impl Registers {
     }
 
     pub(super) fn make(&mut self, path: &ColumnPath, transform: &Transform) -> Made {
-        let Some((at, column)) = self.follow(path) else {
+        let Some((at, column)) = self.add(path) else {
             return Made { value: "CAST(NULL AS DOUBLE)".to_owned(), event_us: "0".to_owned() };
         };
         let cell = cell(at, column.name);
-        if *transform == Transform::Text {
-            self.texts.push(cut_text(&cell));
-        }
+        self.payloads.extend(match transform {
+            Transform::Text => Some(format!("coalesce({}, '')", cut_text(&cell))),
+            Transform::Vector(_) => Some(format!("TRY_CAST({cell} AS FLOAT[])")),
+            _ => None,
+        });
         let held = if self.rows[at].table.position(HELD).is_some() {
             format!("coalesce(CAST(r{at}.cells->>'{HELD}' AS BIGINT), 0)")
         } else {
@@ -89,76 +117,83 @@ impl Registers {
         Made { value: number(&cell, column.kind, &transform), event_us: held }
     }
 
+    /// The places of declared columns that are read together.
+    fn groups(&self) -> Vec<Vec<usize>> {
+        let mut groups = BTreeMap::<_, Vec<usize>>::new();
+        for (at, row) in self.rows.iter().enumerate().filter(|(_, row)| !row.is_followed) {
+            let has_own_key = row.own_field.is_some();
+            if has_own_key || !row.key_suffix.is_empty() {
+                groups.entry((row.table.name, row.from, has_own_key)).or_default().push(at);
+            }
+        }
+        groups.into_values().filter(|group| group.len() > COLUMNS_APART_MAX).collect()
+    }
+
+    /// The places of the rows that are in no group.
+    fn apart(&self) -> impl Iterator<Item = usize> {
+        let grouped = self.groups().concat();
+        (0..self.rows.len()).filter(move |at| !grouped.contains(at))
+    }
+
     /// Only `with_hindsight` can something count that came after a row's own time.
     pub(super) fn write(&self, sql: &mut String, through: Option<u64>, with_hindsight: bool) {
         let cut = through.map_or_else(String::new, |last| format!(" AND h.log_index <= {last}"));
-        for (at, row) in self.rows.iter().enumerate() {
-            let key = match row.from {
-                None => "a.entity".to_owned(),
-                Some((from, _)) if row.own_field.is_some() => linked_key(from),
-                Some((from, column)) => cell(from, column),
-            } + row.key_suffix.as_str();
-            let join = row.from.map_or_else(String::new, |(row, _)| {
-                format!(" JOIN hearth_row_{row} AS r{row} ON r{row}.ask = a.ask")
-            });
-            // What came later than the row's own time was only true by then if it says so. Where a row
-            // was taken back nothing says since when.
-            let held = if row.table.position(HELD).is_some() {
-                format!(
-                    " AND (h.recv_ts <= make_timestamp(a.at_us) OR (h.cells IS NOT NULL \
-                     AND coalesce(CAST(h.cells->>'{HELD}' AS BIGINT), 0) <= a.at_us))"
-                )
-            } else {
-                String::new()
-            };
+        for at in self.apart() {
+            let row = &self.rows[at];
+            let (key, asks) = row.source();
             let stored = row.own_field.as_deref().map_or_else(|| "h.key".to_owned(), entity_key);
-            let newest = |register: &str, held: &str| {
-                format!(
-                    "SELECT a.ask, arg_max_null(h.cells, {PLACE}) AS cells, \
-                     arg_max(h.log_index, {PLACE}) AS log_index \
-                     FROM hearth_ask AS a{join} JOIN hearth.civil.register_history AS h \
-                     ON h.register = {} AND {stored} = {key} WHERE h.recv_ts <= a.known{held}{cut} GROUP BY a.ask",
-                    text(register)
-                )
-            };
-            let mut found = newest(row.table.name, &held);
-            if with_hindsight && is_dated(row.table) {
-                let register = text(row.table.name);
-                let versions =
-                    format!("hearth.civil.register_history AS h WHERE register = {register}{cut}");
-                let joined = format!(
-                    "hearth_ask AS a{join} JOIN ({}) AS h ON {stored} = {key} WHERE h.recv_ts <= a.known",
-                    earlier::values(&versions)
-                );
-                found = earlier::patched(&found, &earlier::patches(&joined));
-            }
-            if with_hindsight && row.table.name == "resident" {
-                found = earlier::patched(&found, &birth_and_sex(&newest("resident", "")));
-            }
-            if row.table.name == "resident" {
-                // A correction holds from the moment at which it was derived.
-                found = format!(
-                    "SELECT ask, CASE WHEN s.cells IS NULL OR c.cells IS NULL THEN s.cells \
-                     ELSE json_merge_patch(s.cells, c.cells)::VARCHAR END AS cells, \
-                     greatest(s.log_index, c.log_index) AS log_index FROM ({found}) AS s LEFT JOIN ({}) AS c USING (ask)",
-                    newest(CORRECTION.name, " AND h.recv_ts <= make_timestamp(a.at_us)")
-                );
-            }
-            if row.table.name == "subsidy" {
-                // A key that `subsidy` does not have may be the id of a claim.
-                found = format!(
-                    "SELECT ask, coalesce(s.cells, c.cells) AS cells, greatest(s.log_index, c.log_index) AS log_index \
-                     FROM ({found}) AS s FULL JOIN ({}) AS c USING (ask)",
-                    newest(CLAIM.name, &held)
-                );
-            }
+            let is_own = format!("{stored} = {key}{}", row.key_suffix);
+            let found = found(row.table, &asks, &is_own, &cut, with_hindsight);
             let _ = write!(sql, ",\nhearth_row_{at} AS MATERIALIZED ({found})");
+        }
+        for group in self.groups() {
+            self.write_group(sql, &group, &cut, with_hindsight);
         }
     }
 
+    /// Each ask becomes one for each column. The result has a struct `rN` for each, which is read as a joined row is.
+    fn write_group(&self, sql: &mut String, group: &[usize], cut: &str, with_hindsight: bool) {
+        let (first, width) = (group[0], self.rows.len());
+        let each = |write: &dyn Fn(usize) -> String| {
+            group.iter().map(|at| write(*at)).collect::<Vec<_>>().join(", ")
+        };
+        let suffixes = each(&|at| {
+            let Row { own_field, key_suffix, .. } = &self.rows[at];
+            let field = own_field.as_ref().map_or_default(|it| format!("|{it}"));
+            format!("({at}, {}{key_suffix})", text(&field))
+        });
+        let fields: Vec<_> =
+            group.iter().filter_map(|at| self.rows[*at].own_field.clone()).collect();
+        let stored = if fields.is_empty() { "h.key".to_owned() } else { key_and_field(&fields) };
+        let (key, asks) = self.rows[first].source();
+        let (table, cells) = (self.rows[first].table, format!("hearth_cell_{first}"));
+        let _ = write!(
+            sql,
+            ",\n{cells} AS MATERIALIZED (SELECT a.ask * {width} + f.n AS ask, a.at_us, a.known, {key} || f.suffix AS wanted \
+             FROM {asks} CROSS JOIN (VALUES {suffixes}) AS f(n, suffix)),\n\
+             hearth_cells_{first} AS MATERIALIZED (SELECT ask, {} FROM (SELECT ask // {width} AS ask, \
+             map_from_entries(list((ask % {width}, struct_pack(cells, log_index)))) AS found FROM ({}) GROUP BY 1))",
+            each(&|at| format!("found[{at}] AS r{at}")),
+            found(
+                table,
+                &format!("{cells} AS a"),
+                &format!("{stored} = a.wanted"),
+                cut,
+                with_hindsight
+            )
+        );
+    }
+
     pub(super) fn join(&self, sql: &mut String) {
-        for at in 0..self.rows.len() {
+        for at in self.apart() {
             let _ = write!(sql, " LEFT JOIN hearth_row_{at} AS r{at} ON r{at}.ask = a.ask");
+        }
+        for group in self.groups() {
+            let _ = write!(
+                sql,
+                " LEFT JOIN hearth_cells_{0} ON hearth_cells_{0}.ask = a.ask",
+                group[0]
+            );
         }
     }
 
@@ -174,6 +209,61 @@ impl Registers {
         let all: Vec<String> = (0..self.rows.len()).map(|at| format!("r{at}.log_index")).collect();
         if all.is_empty() { "NULL".to_owned() } else { all.join(", ") }
     }
+}
+
+/// A query for the `cells` and `log_index` of each of the `asks`, `a`. `is_own` tests a version of the table, `h`.
+fn found(table: &Table, asks: &str, is_own: &str, cut: &str, with_hindsight: bool) -> String {
+    // What came later than the row's own time was only true by then if it says so. Where a row
+    // was taken back nothing says since when.
+    let held = if table.position(HELD).is_some() {
+        format!(
+            " AND (h.recv_ts <= make_timestamp(a.at_us) OR (h.cells IS NOT NULL \
+             AND coalesce(CAST(h.cells->>'{HELD}' AS BIGINT), 0) <= a.at_us))"
+        )
+    } else {
+        String::new()
+    };
+    let newest = |register: &str, held: &str| {
+        format!(
+            "SELECT a.ask, arg_max_null(h.cells, {PLACE}) AS cells, \
+             arg_max(h.log_index, {PLACE}) AS log_index \
+             FROM {asks} JOIN hearth.civil.register_history AS h \
+             ON h.register = {} AND {is_own} WHERE h.recv_ts <= a.known{held}{cut} GROUP BY a.ask",
+            text(register)
+        )
+    };
+    let mut found = newest(table.name, &held);
+    if with_hindsight && is_dated(table) {
+        let register = text(table.name);
+        let versions =
+            format!("hearth.civil.register_history AS h WHERE register = {register}{cut}");
+        let joined = format!(
+            "{asks} JOIN ({}) AS h ON {is_own} WHERE h.recv_ts <= a.known",
+            earlier::values(&versions)
+        );
+        found = earlier::patched(&found, &earlier::patches(&joined));
+    }
+    if with_hindsight && table.name == "resident" {
+        found = earlier::patched(&found, &birth_and_sex(&newest("resident", "")));
+    }
+    if table.name == "resident" {
+        // A correction holds from the moment at which it was derived.
+        found = format!(
+            "SELECT ask, CASE WHEN s.cells IS NULL OR c.cells IS NULL THEN s.cells \
+             ELSE json_merge_patch(s.cells, c.cells)::VARCHAR END AS cells, \
+             greatest(s.log_index, c.log_index) AS log_index FROM ({found}) AS s LEFT JOIN ({}) AS c USING (ask)",
+            newest(CORRECTION.name, " AND h.recv_ts <= make_timestamp(a.at_us)")
+        );
+    }
+    if table.name == "subsidy" {
+        // A key that `subsidy` does not have may be the id of a claim.
+        found = format!(
+            "SELECT ask, coalesce(s.cells, c.cells) AS cells, greatest(s.log_index, c.log_index) AS log_index \
+             FROM ({found}) AS s FULL JOIN ({}) AS c USING (ask)",
+            newest(CLAIM.name, &held)
+        );
+    }
+    found
 }
 
 /// Birth and sex hold for all time, so the newest version's count also before its date.
@@ -193,8 +283,18 @@ fn entity_key(field: &str) -> String {
     )
 }
 
+/// [`entity_key`] for any of several fields, followed by `|FIELD`.
+fn key_and_field(fields: &[String]) -> String {
+    let middle = format!("[|]([a-z]+)[|]({})[|]", fields.join("|"));
+    format!(
+        "CASE WHEN regexp_extract(h.key, '{middle}', 1) = '{}' THEN regexp_replace(h.key, '(?s)^.*?{middle}', '') \
+         ELSE regexp_replace(h.key, '{middle}', '/') END || '|' || nullif(regexp_extract(h.key, '{middle}', 2), '')",
+        site::NOTHING
+    )
+}
+
 /// [`site::linked_key`] of a row of values.
-fn linked_key(row: usize) -> String {
+pub(super) fn linked_key(row: usize) -> String {
     let number = format!("CAST({} AS DOUBLE)", cell(row, "number"));
     format!(
         "coalesce({}, if({number} = trunc({number}) AND abs({number}) < 1e15, TRY_CAST({number} AS BIGINT)::VARCHAR, NULL))",
@@ -248,6 +348,9 @@ pub(super) fn number(cell: &str, kind: ColumnType, transform: &Transform) -> Str
             )
         }
         Transform::Text => format!("CAST(nullif(length({}), 0) AS DOUBLE)", cut_text(cell)),
+        Transform::Vector(length) => format!(
+            "CASE WHEN len(TRY_CAST({cell} AS FLOAT[])) = {length} THEN {length}::DOUBLE END"
+        ),
         Transform::YearsSince => years_since(cell, kind),
     }
 }

@@ -12,7 +12,6 @@ use schema::derived::{CASE, CLAIM, CORRECTION, is_dated};
 use schema::{EntityKind, Kind, KindName, civil};
 
 use super::{
-    filters::is_of,
     readings::{self, event_us},
     text,
     timeline::Timeline,
@@ -59,11 +58,16 @@ pub struct RecordedInputs {
     entity: EntityKind,
     /// How long before the period each kind is needed. `None` is every kind.
     pub kinds: BTreeMap<Option<KindName>, i64>,
-    /// The kinds of features without a window.
+    /// The kinds of features without a window, and of stacked channels.
     unbounded: BTreeSet<Option<KindName>>,
-    /// Whether such a feature counts readings, and whether one has a filter, which has to see each value.
+    /// Whether such a feature counts readings, or needs only the newest.
     counts_all: bool,
-    filters_all: bool,
+    /// Whether such a feature has a filter, which tells readings apart by their values.
+    has_filter: bool,
+    /// How far back lifetime and decayed sums read. They need each reading by itself.
+    summed_us: i64,
+    /// The selections of records that some of the kinds stand for.
+    selections: Vec<schema::Selection>,
     pub has_packets: bool,
     pub models: BTreeSet<String>,
     registers: Vec<&'static str>,
@@ -85,7 +89,10 @@ fn list(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
 fn is_any<'a>(kinds: impl IntoIterator<Item = &'a Option<KindName>>) -> String {
     let names: Option<Vec<_>> =
         kinds.into_iter().map(|it| it.as_ref().map(KindName::as_str)).collect();
-    names.map_or_else(|| is_of(None), |names| format!("list_contains([{}], kind)", list(names)))
+    names.map_or_else(
+        || "true".to_owned(),
+        |names| format!("list_contains([{}], kind)", list(names)),
+    )
 }
 
 fn within(column: &str, Range { start, end }: &Range<i64>) -> String {
@@ -97,13 +104,21 @@ const SCORE_COLUMNS: &str = "epoch_us(ts), 1, entity, model, 0, entity_kind || '
 
 impl RecordedInputs {
     pub fn of(views: &[&FeatureView], from_us: i64) -> Option<Self> {
+        let selections = views.iter().flat_map(|view| view.selections()).cloned().collect();
+        let views: Vec<_> = views.iter().flat_map(|view| view.with_joined()).collect();
         let (mut kinds, mut has_packets) = (BTreeMap::new(), false);
-        let (mut unbounded, mut counts_all, mut filters_all) = (BTreeSet::new(), false, false);
+        let (mut unbounded, mut counts_all, mut has_filter, mut summed_us) =
+            (BTreeSet::new(), false, false, 0);
         for feature in views.iter().flat_map(|view| view.definitions()) {
             if let Source::Window { kind, window: None, aggregate, filter, .. } = &feature.source {
                 unbounded.insert(*kind);
                 counts_all |= *aggregate == Aggregate::Count;
-                filters_all |= filter.is_some();
+                has_filter |= filter.is_some();
+                summed_us = summed_us.max(match aggregate {
+                    Aggregate::Decayed(_, it) => it.horizon_us() + it.length().length_us(),
+                    _ if aggregate.is_lifelong() => 0,
+                    _ => i64::MAX,
+                });
             }
             let (kind, reach_us) = match &feature.source {
                 Source::Window { kind, window, .. } => {
@@ -114,7 +129,15 @@ impl RecordedInputs {
                     // A wearer cancels an impact by this kind.
                     (Kind::Fall.as_str().parse().ok(), 0)
                 }
-                Source::Sequence(sequence) => (Some(sequence.kind), sequence.reach_us()),
+                Source::Sequence(sequence) => {
+                    for kind in &sequence.kinds {
+                        let reach_us = kinds.entry(Some(*kind)).or_insert(0);
+                        *reach_us = sequence.reach_us().max(*reach_us);
+                        // Beside other channels its last sample counts, however old.
+                        unbounded.extend((sequence.kinds.len() > 1).then_some(Some(*kind)));
+                    }
+                    continue;
+                }
                 _ => continue,
             };
             kinds.entry(kind).and_modify(|it| *it = reach_us.max(*it)).or_insert(reach_us);
@@ -133,7 +156,9 @@ impl RecordedInputs {
             kinds,
             unbounded,
             counts_all,
-            filters_all,
+            has_filter,
+            summed_us,
+            selections,
             has_packets,
             models: views
                 .iter()
@@ -146,14 +171,36 @@ impl RecordedInputs {
         })
     }
 
+    /// Lets every kind reach back at least so far, and those without a window as far as their sums read. Call it once
+    /// the period is fixed.
+    pub fn warm_up(&mut self, least_us: i64) {
+        for (kind, reach_us) in &mut self.kinds {
+            let summed_us = if self.unbounded.contains(kind) { self.summed_us } else { 0 };
+            *reach_us = summed_us.min(self.from_us).max(least_us).max(*reach_us);
+        }
+    }
+
     /// The time of the earliest reading that is needed.
     pub fn start_us(&self) -> i64 {
         self.from_us - self.kinds.values().max().unwrap_or(&0)
     }
 
-    /// The rows of `sensor_event` that have one of the kinds.
+    /// The events of sensors, and the readings that the views select from records.
+    fn events(&self) -> String {
+        super::records::beside(super::records::SENSOR_EVENTS, &self.selections)
+    }
+
+    /// The events that have one of the kinds.
     pub fn events_sql(&self, period: &Range<i64>) -> String {
-        format!("sensor_event WHERE {} AND {}", is_any(self.kinds.keys()), within("ts", period))
+        let (kinds, period) = (is_any(self.kinds.keys()), within("ts", period));
+        let sensors = format!("sensor_event WHERE {kinds} AND {period}");
+        if self.selections.is_empty() {
+            return sensors;
+        }
+        let records = list(self.selections.iter().map(|it| &it.record));
+        format!(
+            "(SELECT ts FROM {sensors} UNION ALL SELECT ts FROM event_record WHERE kind IN ({records}) AND {period})"
+        )
     }
 
     fn is_wanted(&self, slice: &Range<i64>) -> String {
@@ -186,7 +233,8 @@ impl RecordedInputs {
         let since = |from_us: i64| start.max(from_us)..end;
         [
             format!(
-                "hearth.civil.sensor_event WHERE ts >= make_timestamp({start}) AND least(ts, recv_ts) < make_timestamp({end}) AND {}",
+                "{} WHERE ts >= make_timestamp({start}) AND least(ts, recv_ts) < make_timestamp({end}) AND {}",
+                self.events(),
                 self.is_wanted(slice)
             ),
             format!(
@@ -237,15 +285,16 @@ impl RecordedInputs {
             return String::new();
         }
         let events = format!(
-            "hearth.civil.sensor_event WHERE least(ts, recv_ts) < make_timestamp({start}) AND {}",
+            "{} WHERE least(ts, recv_ts) < make_timestamp({start}) AND {}",
+            self.events(),
             is_any(&self.unbounded)
         );
         format!(
             "UNION ALL FROM ({} SELECT max(us), 2, entity, kind, max({{'us': us, 'micros': micros}}).micros, device_id, \
              [{}::BIGINT], 0 FROM hearth_own WHERE us < {start} GROUP BY entity, kind, device_id{})",
-            readings::of_everybody(entity, None, &events),
+            readings::of_everybody(entity, None, &events, &self.selections),
             if self.counts_all { "count(*)" } else { "1" },
-            if self.filters_all { ", hearth_own.micros" } else { "" },
+            if self.has_filter { ", hearth_own.micros" } else { "" },
         )
     }
 
@@ -265,7 +314,7 @@ impl RecordedInputs {
              UNION ALL SELECT at_us, 0, key, register, (cells IS NULL)::BIGINT, coalesce(cells, other), NULL, place \
              FROM ({rows}) WHERE at_us >= {start} AND at_us < {end} \
              {} ORDER BY 1, 2, 8",
-            readings::of_everybody(entity, None, &events),
+            readings::of_everybody(entity, None, &events, &self.selections),
             slice.end,
             self.earlier_readings(entity, &slice)
         );

@@ -3,17 +3,17 @@
 
 use std::fmt::Write as _;
 
-use features::{Aggregate, FeatureDef, FeatureView, Part, Source, ValueType};
+use features::{Aggregate, FeatureDef, FeatureView, Source, ValueType};
 use schema::sql::identifier;
 
 use super::{
     Options,
     chronicles::Chronicles,
-    episodes::Episodes,
-    readings,
+    joins, readings,
     registers::Registers,
-    scores, sequences, text,
-    windows::Windows,
+    scores, sequences,
+    sweeps::{Sweeps, WindowFeature},
+    text,
     worked::{Worked, reads_score},
 };
 
@@ -41,7 +41,7 @@ pub enum Give {
     /// was known, and the last log entry that anything of the row came with.
     Provenance,
     /// `made_values`, `made_statuses` and `made_times`, each a list in the order of the features.
-    /// The samples of the sequences that were found follow the values.
+    /// The numbers of the sequences and vectors that were found follow the values.
     Lists,
 }
 
@@ -60,25 +60,22 @@ pub fn features_sql(question: &Question<'_>) -> String {
 /// The same where only some entities are seen: `seen` is a test of `entity`. Of the others nothing is known.
 pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
     let view = question.view;
-    let mut windows = Windows::in_view(view);
+    let mut sweeps = Sweeps::in_view(view);
     let mut registers = Registers::of(view);
     let mut chronicles = Chronicles::of(view.entity());
-    let mut episodes = Episodes::default();
     let made: Vec<Option<Made>> = view
         .definitions()
         .iter()
         .enumerate()
         .map(|(at, feature)| match &feature.source {
-            Source::Window {
-                kind: Some(kind), aggregate, window: Some(window), filter, ..
-            } if aggregate.part() == Part::Episodes => {
-                let newest_us =
-                    windows.make((Some(*kind), None), Aggregate::Last, None, None).event_us;
-                let (cases, kind) = (feature.source.cases(), windows.filters.kind(*kind, *filter));
-                Some(episodes.make((kind, *window), &newest_us, cases.as_ref(), &mut chronicles))
+            // Of such an entity no readings are kept.
+            Source::Window { .. } if !view.entity().has_readings() => {
+                Some(Made { value: "CAST(NULL AS DOUBLE)".to_owned(), event_us: "0".to_owned() })
             }
-            Source::Window { kind, aggregate, window, hour, filter } => {
-                Some(windows.make((*kind, *window), *aggregate, *hour, *filter))
+            &Source::Window { kind, aggregate, window, hour, filter } => {
+                let cases = feature.source.cases();
+                let feature = WindowFeature { kind, filter, aggregate, window, hour, cases };
+                Some(sweeps.make(&feature, &mut chronicles))
             }
             Source::Rows { of, aggregate, window } => {
                 Some(chronicles.make(of, *aggregate, *window, &mut registers))
@@ -86,6 +83,7 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
             Source::Column { path, transform } => Some(registers.make(path, transform)),
             Source::Sequence(sequence) => Some(sequences::make(at, sequence)),
             Source::Score(score) => Some(scores::make(at, score, &mut registers)),
+            Source::Joined(_) => joins::make(view, at, &mut registers),
             // Worked out when all else is there.
             Source::Expression(_) => None,
         })
@@ -107,20 +105,19 @@ pub(super) fn written(question: &Question<'_>, seen: Option<&str>) -> String {
          hearth_ask AS MATERIALIZED ({ask})",
         question.list
     );
-    // Of all else no readings are kept; a window of it is empty.
     if view.entity().has_readings() {
-        readings::write(&mut sql, view.entity(), question.through, &windows.filters);
-        windows.write(&mut sql);
+        readings::write(&mut sql, view, question.through, &sweeps.filters);
         sequences::write(&mut sql, view, question.through);
     }
     registers.write(&mut sql, question.through, question.known_at.is_some());
     if is_known_by_readings(view) {
-        readings::write_heard(&mut sql);
+        readings::write_heard(&mut sql, view.entity(), question.through);
     }
     chronicles.write(&mut sql, question.through);
-    episodes.write(&mut sql);
-    let joins = scores::write(&mut sql, view, &mut registers, question.through);
-    write_made(&mut sql, view, &made, (&windows, &registers, &chronicles, &episodes), &joins);
+    sweeps.write(&mut sql);
+    let joins = scores::write(&mut sql, view, &mut registers, question.through)
+        + &joins::write(&mut sql, question, &mut registers);
+    write_made(&mut sql, view, &made, (&sweeps, &registers, &chronicles), &joins);
     sql.push_str("\nSELECT l.* EXCLUDE (hearth_row)");
     give(&mut sql, question);
     sql.push_str("\nFROM hearth_list AS l JOIN hearth_made AS v ON v.ask = l.hearth_row");
@@ -161,10 +158,9 @@ fn write_made(
     sql: &mut String,
     view: &FeatureView,
     made: &[Option<Made>],
-    (windows, registers, chronicles, episodes): (&Windows, &Registers, &Chronicles, &Episodes),
+    (sweeps, registers, chronicles): (&Sweeps, &Registers, &Chronicles),
     score_joins: &str,
 ) {
-    let has_readings = view.entity().has_readings();
     let heard = |words: &'static str| if is_known_by_readings(view) { words } else { "" };
     let is_known = match view.site_table() {
         Some(table) => is_site_entity(view, table, made),
@@ -174,8 +170,8 @@ fn write_made(
     let _ = write!(
         sql,
         ",\nhearth_raw AS (SELECT a.ask, a.at_us, a.known, {is_known} AS is_known, greatest({}{}{}{}) AS log_index",
-        heard("w.log_index, "),
-        if has_readings { windows.indexes() } else { String::new() },
+        joins::indexes(view) + heard("w.log_index, "),
+        sweeps.index(),
         registers.indexes(),
         chronicles.indexes()
     );
@@ -185,31 +181,28 @@ fn write_made(
     let read = || view.definitions().iter().zip(made).enumerate();
     let read = || read().filter_map(|(at, (feature, made))| Some((at, feature, made.as_ref()?)));
     for (at, feature, made) in read() {
-        let is_kept = has_readings || !matches!(feature.source, Source::Window { .. });
-        let (value, event_us) = match feature.source {
+        let value = match feature.source {
             // Of nobody that is known there is no number of rows either.
             Source::Rows { .. }
             | Source::Score(_)
+            | Source::Joined(_)
             | Source::Window { aggregate: Aggregate::Incidents, .. } => {
-                (format!("CASE WHEN {is_known} THEN {} END", made.value), made.event_us.as_str())
+                &format!("CASE WHEN {is_known} THEN {} END", made.value)
             }
-            _ if is_kept => (made.value.clone(), made.event_us.as_str()),
-            _ => ("CAST(NULL AS DOUBLE)".to_owned(), "0"),
+            _ => &made.value,
         };
+        let event_us = &made.event_us;
         let _ = write!(sql, ",\n{value} AS v{at}, {event_us} AS t{at}");
     }
-    let texts = || read().filter(|(_, feature, _)| feature.value_type() == ValueType::Text);
-    for ((at, ..), text) in texts().zip(&registers.texts) {
-        let _ = write!(sql, ",\ncoalesce({text}, '') AS text{at}");
+    let payloads = || read().filter(|(_, feature, _)| is_payload_column(feature));
+    for ((at, ..), payload) in payloads().zip(&registers.payloads) {
+        let _ = write!(sql, ",\n{payload} AS payload{at}");
     }
     sql.push_str("\nFROM hearth_ask AS a");
     sql.push_str(heard(" LEFT JOIN hearth_heard AS w ON w.ask = a.ask"));
-    if has_readings {
-        windows.join(sql);
-    }
+    sweeps.join(sql);
     registers.join(sql);
     chronicles.join(sql);
-    episodes.join(sql);
     sql.push_str(score_joins);
     sql.push_str(&request_join);
     sequences::join(sql, view, "a.ask");
@@ -228,18 +221,31 @@ fn write_made(
             worked.shown(at, &format!("v{at}"))
         );
     }
-    for (at, ..) in texts() {
-        let _ = write!(sql, ", text{at}");
+    for (at, ..) in payloads() {
+        let _ = write!(sql, ", payload{at}");
     }
     sql.push_str(" FROM hearth_raw)");
     let last = worked.write(sql);
     let _ = write!(sql, ",\nhearth_made AS (FROM {last})");
 }
 
+/// Whether it is a text or a vector of a register.
+fn is_payload_column(feature: &FeatureDef) -> bool {
+    matches!(feature.source, Source::Column { .. }) && feature.value_type() != ValueType::Number
+}
+
+/// The numbers of a sequence or a vector; NULL where it is missing.
+fn list_of(at: usize, feature: &FeatureDef) -> String {
+    match feature.source {
+        Source::Sequence(_) => sequences::samples(at),
+        _ => format!("CASE WHEN v.v{at} IS NOT NULL THEN v.payload{at} END"),
+    }
+}
+
 /// The feature as a number; of a text its [`features::text_checksum`].
 fn value_of(at: usize, feature: &FeatureDef) -> String {
     if feature.value_type() == ValueType::Text {
-        let checksum = format!("CAST('0x' || left(sha256(v.text{at}), 6) AS INTEGER)");
+        let checksum = format!("CAST('0x' || left(sha256(v.payload{at}), 6) AS INTEGER)");
         return format!("CAST(CASE WHEN v.v{at} IS NULL THEN 0 ELSE {checksum} END AS FLOAT)");
     }
     narrow(&format!("coalesce(v.v{at}, CAST('{:?}' AS DOUBLE))", feature.default))
@@ -252,8 +258,11 @@ fn known_value_of(question: &Question<'_>, at: usize, feature: &FeatureDef) -> S
         return sequences::samples(at);
     }
     let (value, default) = match feature.value_type() {
-        ValueType::Text => (format!("v.text{at}"), "''".to_owned()),
-        _ => (value_of(at, feature), format!("CAST('{:?}' AS FLOAT)", feature.default)),
+        ValueType::Text => (format!("v.payload{at}"), "''".to_owned()),
+        ValueType::Sequence { .. } => (list_of(at, feature), "NULL".to_owned()),
+        ValueType::Number => {
+            (value_of(at, feature), format!("CAST('{:?}' AS FLOAT)", feature.default))
+        }
     };
     let expired = question.options.expiry.get(at).copied().flatten().map(|age_us| match age_us {
         i64::MAX => format!("WHEN v.s{at} THEN {default} "),
@@ -324,7 +333,11 @@ fn give(sql: &mut String, question: &Question<'_>) {
             ",\n[{}]{} AS made_values,\nCAST([{}] AS TINYINT[]) AS made_statuses,\n\
              CAST([{}] AS BIGINT[]) AS made_times",
             list(&value_of),
-            sequences::appended(question.view),
+            features()
+                .filter(|(_, it)| !it.shape().is_empty())
+                .fold(String::new(), |sql, (at, it)| {
+                    format!("{sql} || coalesce({}, [])", list_of(at, it))
+                }),
             list(&|at, _| status_of(at, ["0", "1", "2", "3"])),
             list(&|at, _| format!("v.t{at}"))
         ),

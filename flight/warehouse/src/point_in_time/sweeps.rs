@@ -1,92 +1,173 @@
-//! The aggregates that `hearth_sweep` computes, by sliding a window over an entity's readings of one kind.
+//! The aggregates of readings. `hearth_sweep` computes all of them, by sliding windows over an entity's readings.
 //!
-//! The rows of the list are grouped by periods of the longest window. So a call gets only the readings near its rows,
-//! and no reading goes to more than three calls.
+//! It gets the readings from the entity's earliest window on, and of those before only the newest. DuckDB cannot spill
+//! a list to disk, so a recursive query goes through the entities in parts.
 
 use std::fmt::Write as _;
 
-use features::{Aggregate, Window};
+use features::aggregates::incidents::{DISMISSED_AS, RAISED_BY_RULE};
+use features::aggregates::sweep::SweptFeature;
+use features::{Aggregate, Decay, EventFilter, FeatureView, Part, RowsColumn, Window};
 use schema::KindName;
 
-use super::{filters::is_of, text, windows::start_of};
-use crate::database::sweep_function::feature_word;
+use super::{
+    chronicles::Chronicles,
+    filters::{Filters, is_of},
+    sql::Made,
+    text,
+    windows::Packed,
+};
+use crate::database::sweep_function::SweepOutput;
 
-/// Stands for all kinds together. No kind has this name.
-const ANY: &str = "*";
+/// Longer than any history.
+const LIFE_US: i64 = 1 << 60;
+/// About so many readings are in memory at once. Those of one entity stay together.
+const PART_READINGS: u64 = 1_000_000;
+/// `IS TRUE` keeps DuckDB from making it a semi join, for which it might hash the readings of all parts.
+const IS_IN_PART: &str = "(hash(entity) % (FROM hearth_parts) IN (FROM hearth_part)) IS TRUE";
+const NO_CASES: &str = "SELECT 0, 0, 0, 0, 0, 0 WHERE false";
 
-/// The features of one kind, or of all kinds together.
-struct Series {
-    kind: Option<KindName>,
-    features: Vec<(Aggregate, Window)>,
+/// A feature of readings, as the view defines it.
+pub(super) struct WindowFeature {
+    /// `None` is all kinds together.
+    pub(super) kind: Option<KindName>,
+    pub(super) filter: Option<EventFilter>,
+    pub(super) aggregate: Aggregate,
+    pub(super) window: Option<Window>,
+    pub(super) hour: Option<u8>,
+    /// The cases that `incidents` reads.
+    pub(super) cases: Option<RowsColumn>,
 }
 
-impl Series {
-    fn name(&self) -> String {
-        text(self.kind.as_ref().map_or(ANY, KindName::as_str))
-    }
-
-    /// A row of kind, features, and where the longest of their windows begins.
-    fn row(&self) -> String {
-        let words: Vec<_> = self.features.iter().map(|it| feature_word(it.0, it.1)).collect();
-        let mut starts: Vec<_> = self.features.iter().map(|it| start_of(it.1, "at_us")).collect();
-        starts.sort();
-        starts.dedup();
-        format!(
-            "{{'kind': {}, 'features': {}, 'start_us': least({})}}",
-            self.name(),
-            text(&words.join(" ")),
-            starts.join(", ")
-        )
-    }
+/// The readings of one kind, or of all kinds together.
+struct Series {
+    kind: Option<KindName>,
+    /// The query of its cases, if a feature reads them.
+    cases: Option<String>,
 }
 
 #[derive(Default)]
-pub(super) struct Sweeps(Vec<Series>);
+pub(super) struct Sweeps {
+    series: Vec<Series>,
+    outputs: Vec<SweepOutput>,
+    utc_offset_h: i8,
+    pub(super) filters: Filters,
+}
 
 impl Sweeps {
-    /// The value of an aggregate, empty where the window holds too little to say.
-    pub(super) fn make(
-        &mut self,
-        kind: Option<KindName>,
-        window: Window,
-        aggregate: Aggregate,
-    ) -> String {
-        let at = self.0.iter().position(|it| it.kind == kind).unwrap_or_else(|| {
-            self.0.push(Series { kind, features: Vec::new() });
-            self.0.len() - 1
-        });
-        self.0[at].features.push((aggregate, window));
-        let value = format!("swept_{at}.features[{}]", self.0[at].features.len());
-        if aggregate == Aggregate::Distinct { format!("coalesce({value}, 0)") } else { value }
+    pub(super) fn in_view(view: &FeatureView) -> Self {
+        Self { utc_offset_h: view.utc_offset_h(), ..Self::default() }
     }
 
-    /// Adds `hearth_swept`, with a row for each row of the list and each kind that has readings near it.
+    pub(super) fn make(&mut self, of: &WindowFeature, chronicles: &mut Chronicles) -> Made {
+        let WindowFeature { aggregate, window, .. } = *of;
+        let (hour, utc_offset_h) = (of.hour.unwrap_or(0), self.utc_offset_h);
+        let feature = SweptFeature { aggregate, window, hour, utc_offset_h };
+        // A sensor that never spoke says nothing, whatever is asked; a silent one counts 0.
+        let whole = self.series(of.kind);
+        let mut timed =
+            SweptFeature { aggregate: Aggregate::Last, window: None, hour: 0, utc_offset_h };
+        if let Some(cases) = &of.cases {
+            timed = feature;
+            let known = &mut self.series[whole].cases;
+            *known = known.take().or_else(|| chronicles.select(cases, &case_cells()));
+        }
+        let event_us = self.column(SweepOutput { series: whole, feature: timed, is_time: true });
+        let filtered = of.kind.map(|kind| self.filters.kind(kind, of.filter));
+        let series = self.series(filtered);
+        let mut value = self.column(SweepOutput { series, feature, is_time: false });
+        if matches!(
+            aggregate,
+            Aggregate::Distinct | Aggregate::Decayed(Decay::Sum | Decay::Count, _)
+        ) {
+            value = format!("coalesce({value}, 0)");
+        }
+        Made { value: format!("CASE WHEN {event_us} IS NOT NULL THEN {value} END"), event_us }
+    }
+
+    fn series(&mut self, kind: Option<KindName>) -> usize {
+        self.series.iter().position(|it| it.kind == kind).unwrap_or_else(|| {
+            self.series.push(Series { kind, cases: None });
+            self.series.len() - 1
+        })
+    }
+
+    fn column(&mut self, output: SweepOutput) -> String {
+        if !self.outputs.contains(&output) {
+            self.outputs.push(output);
+        }
+        let before = self.outputs.iter().take_while(|it| **it != output);
+        let position = before.filter(|it| it.is_time == output.is_time).count() + 1;
+        format!("swept.{}[{position}]", if output.is_time { "times" } else { "features" })
+    }
+
+    /// The number of the series that a row of `hearth_own` belongs to. It has a row for each, if there are two.
+    fn series_sql(&self) -> String {
+        let (mut named, mut any) = ("CASE WHEN false THEN 0".to_owned(), None);
+        for (at, Series { kind, .. }) in self.series.iter().enumerate() {
+            match kind {
+                Some(_) => drop(write!(named, " WHEN {} THEN {at}", is_of(*kind))),
+                None => any = Some(format!("if({}, {at}, NULL)", is_of(None))),
+            }
+        }
+        any.map_or_else(|| format!("{named} END"), |any| format!("unnest([{named} END, {any}])"))
+    }
+
+    /// Adds `hearth_swept`, with a row for each row of the list whose entity has readings or cases. It reads the tables
+    /// of [`Chronicles::write`].
     pub(super) fn write(&self, sql: &mut String) {
-        let windows = self.0.iter().flat_map(|it| &it.features).map(|it| it.1.length_us());
-        let Some(period_us) = windows.max() else { return };
-        let series: Vec<String> = self.0.iter().map(Series::row).collect();
-        let kind = if self.0.iter().any(|it| it.kind.is_none()) {
-            format!("unnest([kind, if({}, '{ANY}', NULL)])", is_of(None))
-        } else {
-            "kind".to_owned()
+        if self.outputs.is_empty() {
+            return;
+        }
+        let reach_us = |series: usize| {
+            let own = self.outputs.iter().filter(|it| it.series == series);
+            own.map(|it| it.feature.reach_us().unwrap_or(LIFE_US)).max().unwrap_or(0).to_string()
         };
+        let reaches: Vec<String> = (0..self.series.len()).map(reach_us).collect();
+        let cases = self.series.iter().enumerate().filter_map(|(at, series)| {
+            Some(format!("SELECT {at}, * FROM ({})", series.cases.as_ref()?))
+        });
+        let cases: Vec<String> = cases.chain([NO_CASES.to_owned()]).collect();
+        let words: Vec<String> = self.outputs.iter().map(SweepOutput::to_string).collect();
+        let has_devices =
+            self.outputs.iter().any(|it| it.feature.aggregate.part() == Part::Devices);
         // Writing into a string cannot fail.
         let _ = write!(
             sql,
             include_str!("sweeps.sql"),
-            series = series.join(", "),
-            period_us = period_us,
-            kind = kind,
+            reaches = reaches.join(", "),
+            series = self.series_sql(),
+            device = if has_devices { "hash(device_id) >> 1" } else { "0" },
+            packed = Packed::of("us", "micros"),
+            newest_us = Packed::time_of("newest"),
+            newest_micros = Packed::micros_of("newest"),
+            cases = cases.join("\n UNION ALL "),
+            is_in_part = IS_IN_PART,
+            part_readings = PART_READINGS,
+            features = text(&words.join(" ")),
         );
     }
 
+    /// The entry that the readings came with, followed by a comma.
+    pub(super) fn index(&self) -> &'static str {
+        if self.outputs.is_empty() { "" } else { "swept.log_index, " }
+    }
+
     pub(super) fn join(&self, sql: &mut String) {
-        for (at, series) in self.0.iter().enumerate() {
-            let _ = write!(
-                sql,
-                " LEFT JOIN (FROM hearth_swept WHERE kind = {}) AS swept_{at} ON swept_{at}.ask = a.ask",
-                series.name()
-            );
+        if !self.outputs.is_empty() {
+            sql.push_str(" LEFT JOIN hearth_swept AS swept ON swept.ask = a.ask");
         }
     }
+}
+
+/// When a case happened, when it was dismissed, and whether a rule raised it.
+fn case_cells() -> [String; 3] {
+    let dismissed = DISMISSED_AS.map(text).join(", ");
+    [
+        "CAST((cells->>'event_ts') AS BIGINT)".to_owned(),
+        format!(
+            "CASE WHEN (cells->>'closed_as') IN ({dismissed}) THEN CAST((cells->>'closed_ts') AS BIGINT) END"
+        ),
+        format!("CASE WHEN (cells->>'model') = {} THEN 1 ELSE 0 END", text(RAISED_BY_RULE)),
+    ]
 }

@@ -300,7 +300,7 @@ mod tests {
             ColumnType::Bool => Cell::Bool(number.is_multiple_of(3)),
             ColumnType::Int => Cell::Int(-(number as i64)),
             ColumnType::Real => Cell::Real(number as f64 / 7.0),
-            ColumnType::Text => Cell::Text(text),
+            ColumnType::Text | ColumnType::Vector => Cell::Text(text),
             ColumnType::Time => Cell::Time(number as i64),
             ColumnType::Date => Cell::Date(number as i32),
             ColumnType::Texts => Cell::Texts(vec![text; number % 3]),

@@ -33,7 +33,9 @@ pub(crate) fn row(table: &Table, seed: i64) -> Vec<Cell> {
             ColumnType::Bool => Cell::Bool(seed % 2 == 0),
             ColumnType::Int => Cell::Int(seed * 10 + at as i64),
             ColumnType::Real => Cell::Real(seed as f64 / 4.0),
-            ColumnType::Text => Cell::text(format!("{} 名 {seed}", table.columns[at].name)),
+            ColumnType::Text | ColumnType::Vector => {
+                Cell::text(format!("{} 名 {seed}", table.columns[at].name))
+            }
             ColumnType::Time => Cell::Time(1_700_000_000_000_001 + seed),
             ColumnType::Date => Cell::Date(19_000 + seed as i32),
             ColumnType::Texts => Cell::Texts((0..seed % 3).map(|each| each.to_string()).collect()),

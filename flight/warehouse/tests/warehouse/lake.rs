@@ -9,12 +9,15 @@ use std::{
     },
 };
 
+use schema::correction::{Correction, Corrections};
 use schema::lake::{LakeFile, Month, Seal, Seals};
 use schema::table::Cell;
 use schema::{At, Change, Changes};
 use warehouse::{
     Bucket, FileError, FileFault, Place, Recording, Warehouse, batch_to_rows, export_history,
 };
+
+use warehouse::{EventName, StoredEvents};
 
 use crate::folder::*;
 
@@ -104,6 +107,44 @@ impl Bucket for Elsewhere {
     fn delete(&self, path: &str) -> Result<(), FileError> {
         self.size(path).map(drop)
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_withdrawn_reading_leaves_the_lake_and_stays_in_the_history_before_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = filled(folder.path(), 0..100);
+    let files = seal(&warehouse, march());
+    warehouse.move_out(&files[0], true).unwrap();
+    let [source, event_id] = [0, 1].map(|at| reading(2)[at].as_text().unwrap().to_owned());
+    let names = BTreeSet::from([EventName { source, event_id }]);
+    let found = StoredEvents::find(&warehouse, &names).await.unwrap().found;
+    let stored = found.into_values().flatten().next().unwrap();
+    let at = At { index: warehouse.recorded_index() + 1, term: 1, time_us: march().span().end };
+    let row = Corrections::default().to_row(at, &Correction { stored, replacement: None });
+    let appends = vec![(table("event_correction"), vec![row].into())];
+    warehouse.record(&Recording { through: at.index, appends, ..Recording::default() }).unwrap();
+
+    assert_eq!(number(&warehouse, ALL).await, 99);
+    assert_eq!(warehouse.files_to_check(at.index - 1).unwrap(), files);
+    assert_eq!(warehouse.count_slice(&files[0].slice).unwrap(), 99);
+    let found = StoredEvents::find(&warehouse, &names).await.unwrap().found;
+    assert_eq!(found.into_values().collect::<Vec<_>>(), [vec![]]);
+    for (through, rows) in [(at.index - 1, 100), (at.index, 99)] {
+        let history = export_history(&warehouse, table("sensor_event"), 0, through).await.unwrap();
+        let batches = history.collect().await.unwrap();
+        assert_eq!(batches.iter().map(arrow::array::RecordBatch::num_rows).sum::<usize>(), rows);
+    }
+
+    // A backup of the entry before the withdrawal has the reading as a row and in the file.
+    let other = tempfile::tempdir().unwrap();
+    let restored = open(other.path());
+    let rows = warehouse.unsealed_readings(0, at.index - 1).await.unwrap().collect().await.unwrap();
+    assert_eq!(restored.load_batches(table("sensor_event"), rows.into_iter().map(Ok)).unwrap(), 1);
+    let copy = restored.lake_dir().join(files[0].path());
+    std::fs::create_dir_all(copy.parent().unwrap()).unwrap();
+    std::fs::copy(warehouse.lake_dir().join(files[0].path()), copy).unwrap();
+    restored.adopt_file(&files[0], true).unwrap();
+    assert_eq!(number(&restored, ALL).await, 100);
 }
 
 #[test]

@@ -72,6 +72,29 @@ async fn only_reading_is_answered() {
 }
 
 #[tokio::test]
+async fn a_long_statement_gives_the_same_once_it_is_described() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = open(folder.path());
+    let reader = warehouse.reader();
+    for (more, value) in
+        [("77", "77"), ("CAST('2026-01-01 08:00:00+08' AS TIMESTAMP)", "T00:00:00")]
+    {
+        let sql = format!(
+            "SELECT range AS a, {}-range AS a, sum(range) OVER (), {more} AS b FROM range(3) \
+             WHERE now() IS NOT NULL ORDER BY 2",
+            " ".repeat(5000)
+        );
+        let checked = reader.check(&sql).await.unwrap();
+        let run =
+            async || reader.run(&checked, vec![Vec::new()]).await.unwrap().collect().await.unwrap();
+        let before = run().await;
+        reader.describe_checked(&checked, None).await.unwrap();
+        assert_eq!(run().await, before);
+        assert!(pretty_format_batches(&before).unwrap().to_string().contains(value));
+    }
+}
+
+#[tokio::test]
 async fn a_statement_is_described_without_running() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = open(folder.path());

@@ -13,10 +13,11 @@ from ..login import Login
 from ..pushing import push
 from ..refusals import ModelNotFoundError, VersionNotFoundError
 from ..train import FAMILIES, train
-from . import analysis, columns, monitoring, rows, scores
+from . import analysis, columns, corrections, monitoring, rows, scores
 from .columns import Frame, FrameKind, Time
 from .entities import Entity
 from .models import Model
+from .records import Keys, Records
 from .scores import Entities
 from .session import Session, note
 from .views import VIEW_ATTRIBUTE, View
@@ -87,6 +88,32 @@ class Client:
             entity.load(frame, time=time, key=key)
         return entity
 
+    def records(self, name: str, frame: Optional[Frame] = None, *, keys: Keys = (),
+                time: Optional[Time] = None) -> Records:
+        """Events with several keys and fields, after loading the rows of `frame` as their history.
+
+        `keys` are entities of your own, whose keys are columns of the frame; or a dict of them by those columns.
+        """
+        return Records(self._session, name, frame, keys, time)
+
+    def correct(self, events: Frame, *, reason: str) -> dict[str, int]:
+        """Changes the stored events or records that `source` and `event_id` name, and waits for their features.
+
+        The columns `ts`, `device_id`, `value` and `unit` change where they are filled. Every other column is a field,
+        which an empty cell removes. Returns how many events were replaced, withdrawn and unchanged.
+        """
+        return corrections.correct(self._session, events, reason)
+
+    def withdraw(self, events: Frame, *, reason: str) -> dict[str, int]:
+        """Takes the events or records that `source` and `event_id` name out of tables and features."""
+        return corrections.withdraw(self._session, events, reason)
+
+    def retire_kind(self, name: str) -> None:
+        """Refuses further events of a kind that no view or rule reads. Its history stays in SQL.
+
+        A column of an entity's events is the kind TABLE__COLUMN. `hearth kind declare` brings a kind back."""
+        self._session.call("Kinds/Retire", name=name)
+
     def view(self, name: str) -> View:
         """A view that the cluster has, as NAME or NAME@VERSION."""
         return View(self._session, view_store.find(self._session.cluster, name))
@@ -112,7 +139,8 @@ class Client:
                 demands[feature] = {**demands.get(feature, {}), **own}
             # Otherwise a subscriber would wait up to a minute for the score of what was just sent.
             scoring = {"min_interval_s": 0, **manifest.get("scoring", {})}
-            options["manifest"] = {**manifest, "demands": demands, "scoring": scoring}
+            stream = {} if options.get("vector") else {"scoring": scoring}
+            options["manifest"] = {**manifest, "demands": demands, **stream}
             found = found.select(*names) if set(names) < set(found.features) else found
         if not found and names and view is None and self._session.trained_on:
             note("X has columns that no view has, so the model cannot be asked by key")
@@ -135,19 +163,24 @@ class Client:
         return Model(self._session, pushed.name, pushed.version, pushed)
 
     def model(self, name: str, version: Union[str, int, None] = None) -> Model:
-        """A version of a model. Without one, its scores follow every activation, canary and rollback."""
+        """A version of a model. Without one, its scores follow every activation, canary and rollback.
+
+        `version` may be an alias, which each call follows."""
         known = [each for each in self._session.cluster.models(name) if each.name == name]
-        versions = [each for each in known if version is None or each.version == str(version)]
+        versions = [each for each in known if version is None or str(version) in (each.version, *each.aliases)]
         if not versions:
             error = VersionNotFoundError if known else ModelNotFoundError
             raise error(f"there is no model {name} {version or ''}".strip() + ": models() lists them", True)
-        return Model(self._session, name, None if version is None else str(version))
+        named = None if version is None else str(version)
+        return Model(self._session, name, named, is_alias=named in versions[0].aliases)
 
     def models(self) -> Frame:
         """All versions of all models."""
         versions = self._session.cluster.models("")
         names = ("name", "version", "state", "entity", "view", "author", "approver")
-        return self._session.frame({name: [getattr(each, name) for each in versions] for name in names})
+        labels = {"aliases": [" ".join(each.aliases) for each in versions],
+                  "tags": [", ".join(map("=".join, sorted(each.tags.items()))) for each in versions]}
+        return self._session.frame({**{name: [getattr(each, name) for each in versions] for name in names}, **labels})
 
     def sql(self, statement: str, /, *parameters: Any, **frames: Frame) -> Frame:
         """Runs SQL with a parameter for each `?`. The statement reads each of `frames` as a table of its name."""
@@ -169,11 +202,19 @@ class Client:
 
     def portraits(self, cohort: Entities, *, key: Optional[str] = None) -> Frame:
         """The portraits of residents, one in each row. `cohort` is their keys, or a frame that has them."""
+        found = analysis.portraits(self._session, self._residents(cohort, key))
+        return columns.write(found, columns.kind_of(cohort) or self._session.frames)
+
+    def print_portraits(self, cohort: Entities, path: Union[str, Path], *, key: Optional[str] = None,
+                        language: str = "zh") -> None:
+        """Writes the portraits of up to 1,000 residents as one PDF, a page each. `language` is zh or en."""
+        Path(path).write_bytes(analysis.portrait_sheets(self._session, self._residents(cohort, key), language))
+
+    def _residents(self, cohort: Entities, key: Optional[str]) -> Sequence[str]:
         wanted = self._session.key_of("resident")
         given = scores.read_entities(cohort, wanted)
         key = wanted.require(given, key)
-        found = analysis.portraits(self._session, columns.keys(given[key], key))
-        return columns.write(found, columns.kind_of(cohort) or self._session.frames)
+        return columns.keys(given[key], key)
 
     def _view_of(self, X: Any, names: list[str]) -> Optional[View]:
         """A frame of pandas says where it came from. Others are recognised by their columns."""

@@ -7,10 +7,11 @@ from typing import Any
 
 import numpy as np
 
+from ..cluster import LINEARIZABLE
 from ..errors import warn
 from . import columns
 from .columns import Frame, pa, pc
-from .session import Session, batches
+from .session import WITHIN_S, Session, batches
 
 HIDDEN_COLUMNS = b"hearth.hidden_columns"
 LOCAL_TIMES = b"hearth.local_times"
@@ -63,6 +64,15 @@ def portraits(session: Session, keys: Sequence[str]) -> Any:
     if unknown:
         warn(f"{len(unknown):,} of {len(keys):,} residents are unknown or not yours to see, such as {unknown[0]}")
     return _with_zones(pa.concat_tables(found))
+
+
+def portrait_sheets(session: Session, keys: Sequence[str], language: str) -> bytes:
+    cluster, request = session.cluster, {"resident_keys": list(keys), "language": language}
+    parts = cluster.retry(
+        lambda: list(cluster.answers("hearth.v1.People/PrintPortraits", [request], WITHIN_S, [LINEARIZABLE])))
+    if parts[0].left_out:
+        warn(f"{parts[0].left_out:,} of {len(set(keys)):,} residents are unknown or not yours to see, and have no page")
+    return b"".join(part.data for part in parts)
 
 
 def figures(session: Session, report: str, parameters: Mapping[str, Any]) -> Any:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Optional
+from typing import Any, Optional, Union
 
 import numpy as np
 
@@ -13,7 +13,7 @@ from . import columns, rows
 from .columns import Frame, Time
 from .events import Events, by_attribute
 from .features import Feature, definition
-from .session import Receipt, Session
+from .session import Receipt, Session, note
 from .views import View
 
 
@@ -38,7 +38,9 @@ class Entity:
         plain = columns.plain_name(column)
         declared = self._declared().get(plain)
         if declared is not None:
-            transform = {"transform": "text"} if declared["type"] == "text" else {}
+            kind = declared["type"]
+            transform = {"transform": f"vector:{kind['vector']}"} if isinstance(kind, dict) \
+                else {"transform": "text"} if kind == "text" else {}
             return Feature({"column": f"site:{self._name}.{plain}", **transform})
         if self._is_own or self._session.call("Feeds/ListCodes", columns=[f"{self._name}.{plain}"]).unknown:
             raise HearthError(f"{self!r} has no column {column}")
@@ -86,14 +88,17 @@ class Entity:
             events.load(frame, time=time, key=key)
         return events
 
-    def view(self, name: Optional[str] = None, /, **features: Feature) -> View:
-        """A view of these features, by default named as the entity. Other features make it a new version."""
+    def view(self, name: Optional[str] = None, /, **features: Union[Feature, Mapping[str, Feature]]) -> View:
+        """A view of these features, by default named as the entity. Other features make a version that waits."""
         if not features:
             raise HearthError('a view needs features, as in view(heat=events.heat.mean("1h"))')
-        wanted = {"name": name or self._name, "entity": self._entity, **definition(features, self._reach)}
+        wanted = {"name": name or self._name, "entity": self._entity, **definition(features, self._name, self._reach)}
         declared = view_store.declare(self._session.cluster, wanted, self._session.user)
         if declared.warning:
             warn(declared.warning)
+        if declared.state == "waiting":
+            note(f"this is {declared.name}@{declared.version}; other readers of {declared.name} get it after "
+                 f"`hearth view activate {declared.name} {declared.version}`")
         return View(self._session, declared)
 
     def _reach(self, path: str) -> str:
@@ -131,11 +136,11 @@ class Entity:
         self._added_keys.update(keys)
         return receipt
 
-    def _add_keys(self, keys: Sequence[str]) -> None:
+    def _add_keys(self, keys: Sequence[Optional[str]]) -> None:
         """Lets the entities exist from the beginning, since the events of an unknown one count in no feature."""
         if not self._is_own or "send_rows" not in self._session.caller.rights:
             return
-        new = {key: at for at, key in enumerate(keys) if key not in self._added_keys}
+        new = {key: at for at, key in enumerate(keys) if key is not None and key not in self._added_keys}
         bare = ((at, rows.BEGINNING_US, {self._key.names[0]: key}) for key, at in new.items())
         rows.append(self._session, self._name, bare).checked(f"keys of {self._name}")
         self._added_keys.update(new)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from hashlib import sha256
@@ -14,14 +14,16 @@ import numpy as np
 
 from .. import toml_text
 from ..errors import HearthError
+from .columns import plain_name
 
-# Such as "10m", "24h", "30d" or "2w".
+# Such as "30s", "10m", "24h", "30d" or "2w". A window may also be "today".
 Duration = Union[str, timedelta]
 Operand = Union["Feature", float]
 UNITS_S = {"w": 604_800, "d": 86_400, "h": 3_600, "m": 60, "s": 1}
 # Events carry numbers up to this one.
 VALUE_MAX = 10**9
 NTH_MAX = 32
+OF_CATEGORIES = ("count", "distinct", "first", "last", "time_since_s", "rate_per_h", "gap_max_s")
 
 
 @dataclass(frozen=True, eq=False)
@@ -33,6 +35,10 @@ class Feature:
     operands: tuple[Feature, ...] = ()
     # The value that it takes from the request.
     request: Optional[Mapping[str, Any]] = None
+    # Of an aggregate: the tables whose entities it can be about, by the field of a record that has their key.
+    tables: Optional[Mapping[str, str]] = None
+    # Of an aggregate of records: the fields of a composite key.
+    key: tuple[str, ...] = ()
 
     def default(self, value: float) -> Feature:
         """What the model gets if the value is missing or has expired. Without this it is 0; NaN suits trees."""
@@ -42,7 +48,21 @@ class Feature:
         return self._with(ttl_us=seconds(after) * 1_000_000)
 
     def equals(self, value: Union[str, float]) -> Feature:
-        return self._transformed(f"equals:{value}") if isinstance(value, str) else _expression("{} == {}", self, value)
+        if not isinstance(value, str):
+            return _expression("{} == {}", self, value)
+        if self.keys.get("aggregate") in ("first", "last"):
+            return Feature({"expression": "{} == " + quoted(value).replace("{", "{{").replace("}", "}}")}, (self,))
+        return self._transformed(f"equals:{value}")
+
+    def per(self, **field: Sequence[Union[str, float]]) -> dict[str, Feature]:
+        """An aggregate of records for each value of a field, as in `.per(channel=["card", "cash"])`.
+
+        In a view, the name of each ends with its value."""
+        if "record" not in self.keys or len(field) != 1:
+            raise HearthError('per takes one field of an aggregate of records, as in per(channel=["card", "cash"])')
+        [(name, values)] = field.items()
+        return {str(value): self._with(where=joined(self.keys.get("where", ""), equality(name, value)))
+                for value in values}
 
     def any_of(self, *codes: str) -> Feature:
         """1 if a text is one of these. A code may end in `*`."""
@@ -53,11 +73,26 @@ class Feature:
     def years_since(self) -> Feature:
         return self._transformed("years_since")
 
-    def via(self, link: Feature) -> Feature:
-        """This column of the row whose key `link` holds, as in `zips.income.via(loans.home_zip)`."""
-        if "column" not in self.keys or "column" not in link.keys:
-            raise HearthError("via leads from a column of one table to a column of another")
-        return self._with(column=f"{link.keys['column']}>{self.keys['column']}")
+    def via(self, link: Union[Feature, str], *more: Union[Feature, str]) -> Feature:
+        """This feature of the entity whose key `link` holds, as in `zips.income.via(loans.home_zip)`.
+
+        A text names a key that comes with the request or the deciding event. A composite key takes a link for each
+        part but the view's own."""
+        paths = [f"request.{it}" if isinstance(it, str) else it.keys.get("column", "") for it in (link, *more)]
+        if self.key:
+            return self._with(via=", ".join(paths))
+        path = "" if more else paths[0]
+        if path and "via" in self.keys and "entity" in self.keys and not isinstance(link, str):
+            return self._with(via=f"{path}>{self.keys['via']}")
+        if path and "column" in self.keys and not isinstance(link, str):
+            return self._with(column=f"{path}>{self.keys['column']}")
+        if path and "column" in self.keys:
+            return self._with(entity=self.keys["column"].partition(".")[0], via=path)
+        if not path or not self.tables:
+            raise HearthError("via leads from a column or a key to a column or an aggregate of another table")
+        if len(self.tables) > 1:
+            raise HearthError("say whose records these are, as in claims.by(canteens)")
+        return self._with(entity=f"site:{next(iter(self.tables.values()))}", via=path)
 
     def fill(self, other: Operand) -> Feature:
         """`other` where this one is missing."""
@@ -150,6 +185,13 @@ class Field:
     kind: str
     is_category: bool = False
     condition: str = ""
+    tables: Optional[Mapping[str, str]] = None
+    # Of a record: the name of the field, or "" for the records themselves. `kind` is then that of the records.
+    of: Optional[str] = None
+    # Of a record: the fields of a composite key.
+    key: tuple[str, ...] = ()
+    # Of an entity's events: asks the cluster for the numbers that stand for categories.
+    codes: Optional[Callable[[Sequence[str]], list[int]]] = None
 
     def where(self, *, equals: Union[str, float, None] = None, above: Optional[float] = None,
               at_least: Optional[float] = None, below: Optional[float] = None,
@@ -158,18 +200,22 @@ class Field:
         bounds = {">": above, ">=": at_least, "<": below, "<=": at_most}
         if self.is_category and any(each is not None for each in bounds.values()):
             raise HearthError(f"{self.kind} holds categories, which have no order: use equals=")
-        bounds["=="] = category_code(str(equals)) if self.is_category and equals is not None else _number(equals)
-        terms = [f"value {sign} {_literal(bound)}" for sign, bound in bounds.items() if bound is not None]
-        return replace(self, condition=" and ".join(filter(None, [self.condition, *terms])))
+        name = self.of or "value"
+        terms = [f"{name} {sign} {_literal(bound)}" for sign, bound in bounds.items() if bound is not None]
+        if equals is not None:
+            value = str(equals) if self.is_category else _number(equals) or 0
+            # With the code, a view that an older client has declared is found again.
+            terms.append(equality(name, self.codes([value])[0] if isinstance(value, str) and self.codes else value))
+        return replace(self, condition=joined(self.condition, *terms))
 
     def aggregate(self, name: str, window: Optional[Duration] = None, **keys: Any) -> Feature:
         """Any aggregate of a feature view, by its name."""
-        if self.is_category and name not in ("count", "distinct", "time_since_s", "rate_per_h", "gap_max_s") \
-                and not name.startswith("hour_"):
+        if self.is_category and name not in OF_CATEGORIES and not name.startswith(("hour_", "decayed_count_")):
             raise HearthError(f"{self.kind} holds categories, which have no {name}: count them, or use where(equals=)")
         span = {} if window is None else {"window": _window(window)}
         condition = {"where": self.condition} if self.condition else {}
-        return Feature({"kind": self.kind, "aggregate": name, **span, **condition, **keys})
+        source = {"kind" if self.of is None else "record": self.kind, **({"of": self.of} if self.of else {})}
+        return Feature({**source, "aggregate": name, **span, **condition, **keys}, tables=self.tables, key=self.key)
 
     def count(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("count", window)
@@ -186,17 +232,27 @@ class Field:
     def first(self, window: Duration) -> Feature:
         return self.aggregate("first", window)
 
-    def sum(self, window: Duration) -> Feature:
+    def sum(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("sum", window)
 
-    def mean(self, window: Duration) -> Feature:
+    def mean(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("mean", window)
 
-    def min(self, window: Duration) -> Feature:
+    def min(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("min", window)
 
-    def max(self, window: Duration) -> Feature:
+    def max(self, window: Optional[Duration] = None) -> Feature:
         return self.aggregate("max", window)
+
+    def decayed_sum(self, half_life: Duration) -> Feature:
+        """A sum in which an event's weight halves with each half-life: 1m, 10m, 1h, 6h, 1d, 3d, 7d, 30d, 90d, 365d."""
+        return self.aggregate(f"decayed_sum_{_window(half_life)}")
+
+    def decayed_count(self, half_life: Duration) -> Feature:
+        return self.aggregate(f"decayed_count_{_window(half_life)}")
+
+    def decayed_mean(self, half_life: Duration) -> Feature:
+        return self.aggregate(f"decayed_mean_{_window(half_life)}")
 
     def std(self, window: Duration) -> Feature:
         return self.aggregate("std", window)
@@ -214,17 +270,39 @@ class Field:
         return self.aggregate("trend_per_day", window)
 
 
-def definition(features: Mapping[str, Feature], reach: Callable[[str], str]) -> dict[str, Any]:
-    """The features, helpers and request values of a view. What an expression reads becomes a helper.
+def sequence(*channels: Field, steps: int, every: Duration) -> Feature:
+    """The last `steps` values of these columns, `every` apart, as `[time, channel]`. It ends at their newest event."""
+    if not channels or any(not isinstance(it, Field) or it.is_category or it.condition or it.of is not None
+                           for it in channels):
+        raise HearthError("a sequence takes columns of numbers of an entity's events(), without where()")
+    if steps < 1 or seconds(every) < 1:
+        raise HearthError("a sequence needs steps, at least a second apart")
+    rate_hz = 1 / seconds(every)
+    if steps / rate_hz > steps * seconds(every):  # Rounding must not take a day's sequence past the limit.
+        rate_hz = math.nextafter(rate_hz, math.inf)
+    kinds = {"channels": [it.kind for it in channels]} if len(channels) > 1 else {"kind": channels[0].kind}
+    return Feature({"aggregate": "sequence", **kinds, "samples": steps, "rate_hz": rate_hz})
+
+
+def definition(given: Mapping[str, Any], table: str, reach: Callable[[str], str]) -> dict[str, Any]:
+    """The features, helpers and request values of a view of `table`. What an expression reads becomes a helper.
 
     `reach` completes the path to a column."""
+    features: dict[str, Feature] = {}
+    for name, each in given.items():
+        buckets = each.items() if isinstance(each, Mapping) else None
+        features.update({name: each} if buckets is None else {plain_name(f"{name}_{at}"): it for at, it in buckets})
     helpers: dict[str, dict[str, Any]] = {}
     requests: dict[str, Mapping[str, Any]] = {}
 
     def keys_of(each: Feature) -> dict[str, Any]:
         if each.request is not None and requests.setdefault(each.request["name"], each.request) != each.request:
             raise HearthError(f"the request value {each.request['name']} has two defaults")
-        if "column" in each.keys:
+        if each.key and each.tables:
+            return _composite_keys(each, each.tables, table)
+        if "record" in each.keys and each.tables:
+            return _record_keys(each.keys, each.tables, table)
+        if "column" in each.keys and "entity" not in each.keys:
             return {**each.keys, "column": reach(each.keys["column"])}
         if "expression" not in each.keys:
             return dict(each.keys)
@@ -249,9 +327,35 @@ def definition(features: Mapping[str, Feature], reach: Callable[[str], str]) -> 
     return {key: value for key, value in parts.items() if value}
 
 
-def category_code(value: str) -> int:
-    """The number that stands for a text in an event. Every client computes the same."""
-    return int.from_bytes(sha256(value.encode()).digest()[:8], "big") % VALUE_MAX
+def _record_keys(keys: Mapping[str, Any], tables: Mapping[str, str], table: str) -> dict[str, Any]:
+    """Chooses the record's key. That of another table than the view's comes with the request."""
+    found = [key for key, its_table in tables.items() if its_table == table or len(tables) == 1]
+    if len(found) != 1:
+        raise HearthError(f"say whose records these are, with by(): their keys are {', '.join(tables)}")
+    [key] = found
+    other = {} if tables[key] == table else {"entity": f"site:{tables[key]}", "via": f"request.{key}"}
+    return {**other, **keys, "key": key}
+
+
+def _composite_keys(feature: Feature, tables: Mapping[str, str], table: str) -> dict[str, Any]:
+    """The key begins with the view's own entity, or else with another."""
+    first = next((name for name in feature.key if tables.get(name) == table), next(iter(tables)))
+    other = {} if tables[first] == table else {"entity": f"site:{tables[first]}"}
+    if other and "via" in feature.keys and first != feature.key[0]:
+        raise HearthError(f"name {first} first, in by() and in via()")
+    return {**other, **feature.keys, "key": ", ".join([first, *(name for name in feature.key if name != first)])}
+
+
+def quoted(text: str) -> str:
+    return "'" + text.replace("'", "''") + "'"
+
+
+def equality(field: str, value: Union[str, float]) -> str:
+    return f"{field} == {quoted(value) if isinstance(value, str) else _literal(value)}"
+
+
+def joined(*conditions: str) -> str:
+    return " and ".join(filter(None, conditions))
 
 
 def seconds(duration: Duration) -> int:
@@ -263,6 +367,8 @@ def seconds(duration: Duration) -> int:
 
 
 def _window(window: Duration) -> str:
+    if window == "today":
+        return "today"
     length = seconds(window)
     return window if isinstance(window, str) else next(
         f"{length // size}{unit}" for unit, size in UNITS_S.items() if length % size == 0)

@@ -21,7 +21,7 @@ from ..refusals import CODE_HEADER
 from ..report import Report, report
 from ..subscription import Subscription
 from ..table import Table
-from . import columns, monitoring, scores
+from . import columns, monitoring, scores, served
 from .columns import Frame, Time, pa, pc
 from .events import Event
 from .features import Duration, seconds
@@ -30,12 +30,13 @@ from .scores import Entities, Watch
 from .session import Key, Session, batches
 from .views import OUTCOMES, View
 
-OUTCOMES_PER_CALL = 500
+OUTCOMES_PER_CALL = 5_000
 OUTCOME_SOURCE = "python"
 # How often an entity is scored within the lead before an outcome.
 LEAD_STEPS = 24
 SCORED_OUTCOMES = ("SELECT arg_max(score, seq) AS score, arg_max(observed, seq) AS observed FROM decision_outcome "
-                   "WHERE model = ? AND version = ? GROUP BY entity, scored_ts ORDER BY entity, scored_ts")
+                   "WHERE model = ? AND version = ? GROUP BY entity, scored_ts, request_id, row_index "
+                   "ORDER BY entity, scored_ts, request_id, row_index")
 ALREADY_ABOVE = "a score that stays above a threshold opens no further case, but its outcomes count as found"
 RANKING_OUTPUTS = ("anomaly_score", "distance", "residual")
 
@@ -60,20 +61,23 @@ class Inputs:
 
 
 class Model:
-    """One version of the model `name`, or without a version whichever the cluster routes each call to.
+    """One version of the model `name`, or whichever the cluster routes each call to: by an alias, or without a version.
 
     `pushed` is what the push found, if this object comes from one."""
 
-    def __init__(self, session: Session, name: str, version: Optional[str], pushed: Optional[Pushed] = None) -> None:
+    def __init__(self, session: Session, name: str, version: Optional[str], pushed: Optional[Pushed] = None, *,
+                 is_alias: bool = False) -> None:
         self._session, self.name, self._version, self.pushed = session, name, version, pushed
+        # The version, if it is the same for every call.
+        self._fixed = None if is_alias else version
         self._inputs: Optional[Inputs] = None
 
     @property
     def version(self) -> str:
-        """The one that was named; else the one that is active now, or else the newest."""
-        if self._version is not None:
-            return self._version
-        versions = self._session.call("Models/List", name=self.name).models
+        """The one that was named, or that the alias names now; else the one that is active, or else the newest."""
+        if self._fixed is not None:
+            return self._fixed
+        versions = self._session.call("Models/List", name=self.name, version=self._version).models
         return str(max(versions, key=lambda each: (each.state == "active", each.registered_us)).version)
 
     def __repr__(self) -> str:
@@ -88,6 +92,27 @@ class Model:
     @property
     def card(self) -> str:
         return str(self._record(detail=True).card)
+
+    @property
+    def tags(self) -> dict[str, str]:
+        """`run_id` and `run_link` name the training run."""
+        return dict(self._record().tags)
+
+    @property
+    def aliases(self) -> list[str]:
+        return list(self._record().aliases)
+
+    def set_tags(self, tags: Mapping[str, Any]) -> Model:
+        """Other tags stay. None removes one."""
+        self._session.cluster.set_tags(self.name, self.version, tags, self._session.user)
+        return self
+
+    def set_alias(self, alias: str, *, reason: str = "") -> Model:
+        """Points an alias to this version, which must be approved. Calls that name the alias follow at once."""
+        return self._point(alias, self.version, reason)
+
+    def remove_alias(self, alias: str, *, reason: str = "") -> Model:
+        return self._point(alias, "", reason)
 
     def approve(self, *, accept_not_compared: bool = False) -> Model:
         """Lets the version answer calls that name it. With sign-in, whoever pushed it cannot approve it."""
@@ -138,21 +163,32 @@ class Model:
         shadow = self._record().shadow
         return {each.name: getattr(shadow, each.name) for each in shadow.DESCRIPTOR.fields}
 
-    def score(self, entities: Entities, *, key: Optional[str] = None) -> Frame:
-        """Scores entities now, in their order. Columns of a frame that are features or request values are used."""
-        keys, predictions = self._predict(entities, key, explain=False)
-        return self._session.frame({**keys, **scores.score_columns(predictions)}, entities)
+    def score(self, entities: Entities, *, key: Optional[str] = None, request_ids: bool = False) -> Frame:
+        """Scores entities now, in their order. Columns of a frame that are features or request values are used.
 
-    def score_one(self, key: Union[str, int], /, **request: float) -> scores.Prediction:
-        """Scores one entity with these request values. It builds no frame, and raises what `score` calls an error."""
+        `request_ids` adds the columns `request_id` and `row_index`, by which an outcome names a logged row.
+        """
+        keys, predictions = self._predict(entities, key, explain=False)
+        named = {"request_id": pa.array(predictions.request_ids, pa.string()),
+                 "row_index": pa.array(predictions.row_indexes, pa.int64())} if request_ids else {}
+        return self._session.frame({**keys, **scores.score_columns(predictions), **named}, entities)
+
+    def score_one(self, key: Union[str, int], /, *, request_id: str = "",
+                  keys: Optional[Mapping[str, Union[str, int]]] = None, **request: float) -> scores.Prediction:
+        """Scores one entity with these request values, and `keys` of other entities.
+
+        It builds no frame, and raises what `score` calls an error."""
         answer = self._session.call("Scores/Score", model=self.name, version=self._version, entity=str(key),
-                                    request=request)
+                                    keys={name: str(it) for name, it in (keys or {}).items()},
+                                    request=request, request_id=request_id)
         return scores.prediction(self._session, answer)
 
-    def decide(self, event: Event, entity: Union[str, int, None] = None, /, **request: float) -> scores.Prediction:
-        """Stores an event of `Events.new_event`, and scores its key, or `entity`, as it was right after that event."""
+    def decide(self, event: Event, entity: Union[str, int, None] = None, /, *, request_id: str = "",
+               **request: float) -> scores.Prediction:
+        """Stores an event of `new_event`, and scores its key, or `entity`, as it was right after that event."""
         answer = self._session.call("Scores/Decide", model=self.name, version=self._version, events=event.messages(),
-                                    entity=None if entity is None else str(entity), request=request)
+                                    entity=None if entity is None else str(entity), request=request,
+                                    request_id=request_id)
         self._session.changed_at = answer.log_index
         return scores.prediction(self._session, answer)
 
@@ -188,12 +224,17 @@ class Model:
         return Watch(Subscription(session.cluster.login, request), key, timeout, 0 if after else index)
 
     def outcomes(self, frame: Frame, *, observed: Union[str, float, None] = None, time: Optional[Time] = None,
-                 key: Optional[str] = None) -> Frame:
+                 key: Optional[str] = None, by_request: bool = False) -> Frame:
         """Records what became of each entity's last score before `time`, or of its newest one.
 
         `observed` is a column, or one value for all rows. By default it is the frame's only other column if that holds
         0 and 1, or 1 if there is none. The result says of each row whether it was `recorded`, or its `error`.
+        With `by_request`, the columns `request_id` and `row_index` name logged scores, in place of keys.
         """
+        if by_request:
+            if key is not None:
+                raise HearthError("key= does not go with by_request=True")
+            return self._outcomes_by_request(frame, observed, time)
         given = self._outcomes(frame, observed, time, key)
         times_us = [0] * len(given.keys) if given.times_us is None else given.times_us.tolist()
         rows, wanted = list(zip(given.keys, times_us, given.observed.tolist())), dict[tuple[str, int], float]()
@@ -203,7 +244,7 @@ class Model:
         answers: dict[tuple[str, int], str] = {}
         named = f"{self.name} {self.version}"
         for part in batches(list(wanted), OUTCOMES_PER_CALL, "recording outcomes"):
-            outcomes = [{"model": self.name, "version": self._version, "entity": entity, "source": OUTCOME_SOURCE,
+            outcomes = [{"model": self.name, "version": self._fixed, "entity": entity, "source": OUTCOME_SOURCE,
                          "observed": wanted[entity, time_us], "scored_us": time_us, "observed_us": time_us,
                          "outcome_id": sha256(f"{named} {time_us} {entity}".encode()).hexdigest()}
                         for entity, time_us in part]
@@ -217,6 +258,20 @@ class Model:
         return self._session.frame({**given.columns, "observed": given.observed,
                                     "recorded": pa.array([each is None for each in errors], pa.bool_()),
                                     "error": pa.array(errors, pa.string())}, frame)
+
+    def training_set(self, *, since: Optional[datetime] = None) -> tuple[Frame, np.ndarray]:
+        """X and y: the features of the logged requests that have an outcome, as they were served, oldest first.
+
+        Without a named version, it has the rows of all versions that read the same features as the active one.
+        """
+        session, record = self._session, self._record()
+        view, versions = self._view(record) if record.view else None, [record.version]
+        if view is not None and self._fixed is None:
+            versions += [each.version for each in session.cluster.models(self.name)
+                         if f"{self.name} {each.version}" in view.models and each.features == record.features]
+        since_us = 0 if since is None else int(session.times({"time": [since]}, since)[0])
+        values, observed = served.labelled_rows(session, self.name, versions, since_us)
+        return session.frame(values) if view is None else View(session, view).training_frame(values), observed
 
     def drift(self) -> Drift:
         """Drift, group rates and calibration."""
@@ -295,6 +350,11 @@ class Model:
     def _change(self, action: str, **more: Any) -> Any:
         return self._session.cluster.change(self.name, self.version, action, self._session.user, **more)
 
+    def _point(self, alias: str, version: str, reason: str) -> Model:
+        session = self._session
+        session.call("Models/SetAlias", name=self.name, alias=alias, version=version, actor=session.user, reason=reason)
+        return self
+
     def _beside(self, action: str, share: int, accept_uncovered: bool = False) -> Model:
         record = self._record()
         if (record.share if record.state == action else 0) != share:
@@ -310,16 +370,18 @@ class Model:
             return self._inputs
         if not records[0].view:
             return Inputs(numbers, Key(("entity",)), None)
-        names = {name for each in records for name in (*each.features, *self._view(each).request)}
+        views = zip(records, map(self._view, records))
+        names = {name for each, view in views for name in (*each.features, *view.request, *view.keys)}
         return Inputs(numbers, self._session.key_of(records[0].entity), names)
 
-    def _predict(self, entities: Entities, key: Optional[str], explain: bool) -> tuple[dict[str, Any], list[Any]]:
+    def _predict(self, entities: Entities, key: Optional[str],
+                 explain: bool) -> tuple[dict[str, Any], scores.Predictions]:
         """The column of keys, if there is one, and a prediction for each row."""
         inputs = self._inputs or self._read_inputs()
         given = scores.read_entities(entities, inputs.key)
         found = inputs.key.find(given, key)
         # Columns that no version reads stay here, but a version that has come since may read them.
-        if self._inputs and self._version is None and inputs.names and set(given) - {found, *inputs.names}:
+        if self._inputs and self._fixed is None and inputs.names and set(given) - {found, *inputs.names}:
             inputs = self._read_inputs()
             found = inputs.key.find(given, key)
         self._inputs = inputs
@@ -344,6 +406,30 @@ class Model:
         values = _observed({name: it for name, it in given.items() if name not in (key, time)}, observed, len(keys))
         named = {} if times_us is None else {time if isinstance(time, str) else "time": columns.timestamps(times_us)}
         return Outcomes({key: given[key], **named}, keys, times_us, values)
+
+    def _outcomes_by_request(self, frame: Frame, observed: Union[str, float, None], time: Optional[Time]) -> Frame:
+        session, given = self._session, columns.read(frame)
+        rows = served.request_rows(given)
+        others = {name: it for name, it in given.items() if name not in (*served.REQUEST_COLUMNS, time)}
+        values = _observed(others, observed, len(rows))
+        times_us = [0] * len(rows) if time is None else session.times(given, time).tolist()
+        known, first = np.flatnonzero(~np.isnan(values)).tolist(), dict[tuple[str, Optional[int]], float]()
+        for at in known:
+            if first.setdefault(rows[at], values[at]) != values[at]:
+                raise HearthError(f"request {rows[at][0]} has two different outcomes, the second at position {at}")
+        errors: list[Optional[str]] = ["nothing was observed"] * len(rows)
+        for part in batches(known, OUTCOMES_PER_CALL, "recording outcomes"):
+            outcomes = [{"model": self.name, "version": self._fixed, "source": OUTCOME_SOURCE,
+                         "request_id": rows[at][0], "row_index": rows[at][1], "observed": float(values[at]),
+                         "observed_us": times_us[at]} for at in part]
+            for at, error in zip(part, session.call("Scores/RecordOutcomes", outcomes=outcomes).errors):
+                errors[at] = error or None
+        failed = [errors[at] for at in known if errors[at]]
+        if failed:
+            warn(f"{len(failed):,} of {len(known):,} outcomes were not recorded, as in: {failed[0]}")
+        named = {name: given[name] for name in served.REQUEST_COLUMNS if name in given}
+        return session.frame({**named, "observed": values, "recorded": pa.array([not it for it in errors], pa.bool_()),
+                              "error": pa.array(errors, pa.string())}, frame)
 
     def _replay(self, request: Mapping[str, Any]) -> Any:
         cluster, asked = self._session.cluster, [{"name": self.name, "version": self.version, **request}]

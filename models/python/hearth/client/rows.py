@@ -41,11 +41,12 @@ def declare_columns(session: Session, table: Mapping[str, Any], given: Mapping[s
     untyped = [plain for plain in names if plain not in known or UNTYPED.format(plain) in known[plain]["headings"]]
     types = {plain: _value_type(given[names[plain]], names[plain]) for plain in untyped}
     empty = [plain for plain in untyped if given[names[plain]].null_count == len(given[names[plain]])]
-    for plain in untyped:
-        if plain not in known or plain not in empty:
-            session.call("Feeds/ChangeSite", name=f"{table['name']}.{plain}", title=names[plain], actor=session.user,
-                         value_type=types[plain], headings=[UNTYPED.format(plain)] * (plain in empty),
-                         **{"class": known.get(plain, table)["class"]})
+    wanted = [{"name": f"{table['name']}.{plain}", "title": names[plain], "actor": session.user,
+               "value_type": types[plain], "headings": [UNTYPED.format(plain)] * (plain in empty),
+               "class": known.get(plain, table)["class"]}
+              for plain in untyped if plain not in known or plain not in empty]
+    if wanted:
+        session.call("Feeds/DeclareColumns", columns=wanted)
     return empty
 
 
@@ -73,10 +74,10 @@ def in_order(rows: Sequence[Mapping[str, Any]], times_us: np.ndarray, keys: Opti
 
 def append(session: Session, table: str, rows: Iterable[tuple[int, int, Mapping[str, Any]]]) -> Receipt:
     """Each row is its position in the frame, its time and its cells."""
-    positions, lines = [], []
+    positions, lines, encode = [], [], json.JSONEncoder(default=str).encode
     for position, time_us, row in rows:
         positions.append(position)
-        lines.append(json.dumps({"time_us": time_us, "row": row}, default=str))
+        lines.append(encode({"time_us": time_us, "row": row}))
     receipt, first_index = Receipt(), 0
     if not lines:
         return receipt
@@ -118,4 +119,11 @@ def _value_type(column: Any, name: str) -> str:
         return "number"
     if columns.is_time(column):
         return "date" if pa.types.is_date(column.type) else "timestamp"
-    raise HearthError(f"column {name} is of the type {column.type}: a table takes numbers, texts, booleans and times")
+    item = getattr(column.type, "value_type", None)
+    if item is not None and (pa.types.is_floating(item) or pa.types.is_integer(item)):
+        lengths = pc.list_value_length(column).drop_null().unique().to_pylist()
+        if len(lengths) > 1:
+            raise HearthError(f"column {name} has lists of {lengths[0]} and {lengths[1]} numbers: give them one length")
+        return f"vector({lengths[0] if lengths else 1})"
+    raise HearthError(f"column {name} is of the type {column.type}: a table takes numbers, texts, booleans, times and "
+                      "vectors")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from typing import Any, Optional, Union
 
@@ -48,6 +48,19 @@ class Prediction:
     coverage: Optional[float]
     version: str
     missing: list[str]
+    request_id: str = field(default="", compare=False)
+    # Of a model that gives a vector; the score is then NaN.
+    vector: Optional[list[float]] = None
+
+
+class Predictions(list[Any]):
+    """One for each row of a frame, with the request that brought it and its row there."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.request_ids: list[str] = []
+        self.row_indexes: list[int] = []
+        self.gives_vector = False
 
 
 class Watch(Iterator[Score]):
@@ -94,14 +107,20 @@ def read_entities(entities: Entities, key: Key) -> dict[str, Any]:
 
 
 def predict(session: Session, model: str, given: Mapping[str, Sequence[Any]], *, live: bool,
-            explain: bool = False) -> list[Any]:
+            explain: bool = False) -> Predictions:
     """The predictions for rows of keys, request values and features. `model` is NAME or NAME@VERSION."""
     rows = list(zip(*given.values()))
-    predictions = []
-    for part in batches(rows, EXPLAINED_PER_CALL if explain else ENTITIES_PER_CALL, f"scoring with {model}"):
+    predictions = Predictions()
+    parts = batches(rows, EXPLAINED_PER_CALL if explain else ENTITIES_PER_CALL, f"scoring with {model}")
+    # Even without rows, only the answer says whether the model gives scores or vectors.
+    for part in parts if rows else [rows]:
         cells = [{"cells": [_cell(value) for value in row]} for row in part]
-        predictions += session.call("Scores/Predict", model=model, columns=list(given), rows=cells, live=live,
-                                    explain=explain).predictions
+        answer = session.call("Scores/Predict", model=model, columns=list(given), rows=cells, live=live,
+                              explain=explain)
+        predictions.extend(answer.predictions)
+        predictions.gives_vector = answer.gives_vector
+        predictions.request_ids += [answer.request_id] * len(part)
+        predictions.row_indexes += range(len(part))
     if live:
         session.counted_at = time.monotonic() + COUNTED_WITHIN_S
     return predictions
@@ -111,7 +130,7 @@ def prediction(session: Session, answer: Any) -> Prediction:
     """The answer to a live call for one score."""
     session.counted_at = time.monotonic() + COUNTED_WITHIN_S
     return Prediction(answer.score, answer.band, optional(answer, "coverage"), answer.version,
-                      list(answer.missing_features))
+                      list(answer.missing_features), answer.request_id, vector=list(answer.vector) or None)
 
 
 def warn_of_errors(predictions: Sequence[Any], lacking: str) -> None:
@@ -121,12 +140,17 @@ def warn_of_errors(predictions: Sequence[Any], lacking: str) -> None:
              f"as in: {failed[0]}")
 
 
-def score_columns(predictions: Sequence[Any]) -> dict[str, Any]:
-    warn_of_errors(predictions, "score")
-    return {
+def score_columns(predictions: Predictions) -> dict[str, Any]:
+    warn_of_errors(predictions, "vector" if predictions.gives_vector else "score")
+    given = {
+        "vector": pa.array([list(each.vector) or None for each in predictions], pa.list_(pa.float32())),
+    } if predictions.gives_vector else {
         "score": pa.array([optional(each, "score") for each in predictions], pa.float64()),
         "band": pa.array([each.band or None for each in predictions], pa.string()),
         "coverage": pa.array([optional(each, "coverage") for each in predictions], pa.float64()),
+    }
+    return {
+        **given,
         "version": pa.array([each.version or None for each in predictions], pa.string()),
         "defaulted": pa.array([each.defaulted for each in predictions], pa.string()),
         "error": pa.array([each.error or None for each in predictions], pa.string()),

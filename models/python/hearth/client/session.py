@@ -7,7 +7,6 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Optional, TypeVar, get_args
-from uuid import uuid4
 
 import numpy as np
 
@@ -16,7 +15,7 @@ from ..cluster import LINEARIZABLE, Cluster
 from ..errors import HearthError
 from ..login import Login
 from ..progress import Progress
-from ..sql import Sql, TooLargeError
+from ..sql import Sql
 from . import columns
 from .columns import Frame, FrameKind, Time, pa
 
@@ -24,8 +23,6 @@ T = TypeVar("T")
 # That of a cluster whose zone has not been set.
 DEFAULT_ZONE = "+08:00"
 WITHIN_S = 120
-# Each part of a long list scans the events once, so there are few. One that takes too long is halved.
-ROWS_PER_QUERY, HALVED_ROWS_MIN = 250_000, 1_000
 
 
 @dataclass(frozen=True)
@@ -95,26 +92,6 @@ class Session:
     def call(self, method: str, /, **request: Any) -> Any:
         """A call of hearth.v1, which sees everything that was acknowledged before it."""
         return self.cluster.call(f"hearth.v1.{method}", [request], WITHIN_S, [LINEARIZABLE])
-
-    def query_in_parts(self, statement: str, rows: Any, label: str, parameters: Sequence[Any] = ()) -> list[Any]:
-        """Runs a statement on each slice of an Arrow table, which it reads as `{sent}`."""
-        # All connections of one token share their temporary tables.
-        name, found, done, size = f"rows_{uuid4().hex}", [], 0, ROWS_PER_QUERY
-        # A table without rows cannot be sent.
-        sent = name if len(rows) else f"(FROM {name} LIMIT 0)"
-        rows = rows if len(rows) else pa.Table.from_pylist([{}], rows.schema)
-        with Progress(label, len(rows)) as progress:
-            while done < len(rows):
-                progress.show(done)
-                part = rows.slice(done, size)
-                try:
-                    found.append(self.sql.query(statement.format(sent=sent), parameters, {name: part}))
-                    done += len(part)
-                except TooLargeError:
-                    if len(part) <= HALVED_ROWS_MIN:
-                        raise
-                    size = len(part) // 2
-        return found
 
     def frame(self, values: Any, like: Any = None) -> Frame:
         return columns.write(values, self.frames, like)

@@ -43,6 +43,13 @@ class View:
     def __repr__(self) -> str:
         return "\n  ".join([f"View {self}", *(f"{each.name}: {each.source}" for each in self._message.features)])
 
+    def activate(self, *, reason: str = "") -> View:
+        """Makes this version the one that the name means. It takes the same person as a model's approval does."""
+        session = self._session
+        self._message = session.call("Views/Activate", name=self.name, version=self.version, actor=session.user,
+                                     reason=reason)
+        return self
+
     def select(self, *features: str) -> View:
         """A view of only these features, which computes the same values."""
         if sorted(features) == sorted(self.features):
@@ -57,13 +64,17 @@ class View:
         are NaN; a note counts them. With `as_known`, only what the cluster had received by each row's time counts.
         """
         values, statuses = self._read_rows(rows, time, key, as_known)
+        for line in _remarks(_coverage(values, statuses)):
+            note(f"{self}: {line}")
+        return self.training_frame(values, rows)
+
+    def training_frame(self, values: Mapping[str, Any], like: Any = None) -> Frame:
+        """Values of this view's features as a frame, from which `push` can tell the view."""
         seen = self._session.trained_on.setdefault(str(self), {})
         for name, column in values.items():
             if columns.is_number(column):
                 seen[name] = np.union1d(seen.get(name, []), np.unique(column.drop_null().to_numpy()))
-        for line in _remarks(_coverage(values, statuses)):
-            note(f"{self}: {line}")
-        frame = self._session.frame(values, rows)
+        frame = self._session.frame(values, like)
         if hasattr(frame, "attrs"):
             frame.attrs[VIEW_ATTRIBUTE] = str(self)
         return frame
@@ -77,15 +88,16 @@ class View:
         for name, column in requested.items():
             columns.require_values(column, name)
         numbers = {name: column.to_pylist() for name, column in requested.items()}
+        named = {self._message.entity: keys, **{name: numbers.pop(name) for name in self._message.keys}}
         values: dict[str, list[Any]] = {name: [] for name in self.features}
         for part in batches(range(len(keys)), scores.ENTITIES_PER_CALL, f"reading {self}"):
             context = {name: {"val": [{"double_val": float(own[at])} for at in part]} for name, own in numbers.items()}
             answer = session.cluster.call(ONLINE, [{
                 "features": {"val": [f"{self}:{name}" for name in self.features]},
-                "entities": {self._message.entity: {"val": [{"string_val": keys[at]} for at in part]}},
+                "entities": {name: {"val": [{"string_val": own[at]} for at in part]} for name, own in named.items()},
                 "request_context": {**context, "hearth_defaults": {"val": [{"bool_val": True}]}},
             }], headers=[LINEARIZABLE])
-            for feature, found in zip(self._message.features, answer.results[1:]):
+            for feature, found in zip(self._message.features, answer.results[len(named):]):
                 values[feature.name] += map(partial(_online_value, feature), found.values, found.statuses)
         return session.frame({key: given[key], **{name: pa.array(own) for name, own in values.items()}}, entities)
 
@@ -128,7 +140,7 @@ class View:
         selected = ", ".join(f"#{at} AS v{at}, ascii(#{at + 2})::UTINYINT AS s{at}" for at in places)
         statement = f"SELECT #3, {selected} FROM features_at('{self}', ({listed}){known_at}, {OPTIONS})"
         # Each part reads the whole history of its entities, so it should have few of them.
-        parts = self._session.query_in_parts(statement, asked.sort_by("the key"), f"reading {self}")
+        parts = self._session.sql.query_in_parts(statement, asked.sort_by("the key"), f"reading {self}")
         found = pa.concat_tables(parts)
         ordered = [each.combine_chunks() for each in found.take(pc.sort_indices(found.column(0))).columns]
         return dict(zip(self.features, ordered[1::2])), dict(zip(self.features, ordered[2::2]))
@@ -144,7 +156,9 @@ class View:
         requested = {name: given[name] for name in self._message.request if name in given}
         for name in (name for name, column in requested.items() if not columns.is_number(column)):
             raise HearthError(f"column {name} is a request value, and needs numbers")
-        return requested
+        keys = {name: pa.array(columns.keys(columns.take(given, name), name), pa.string())
+                for name in self._message.keys}
+        return {**requested, **keys}
 
 
 def _online_value(feature: Any, value: Any, status: int) -> Any:

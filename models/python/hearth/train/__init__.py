@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Optional, Union
 
+from .. import view_store
 from ..cluster import Cluster
 from ..errors import HearthError
 from ..pushing import Pushed, connected, push
@@ -103,12 +104,13 @@ def train(
     options = Options(capacity, ceiling, people_most, Path(recordings) if recordings else None)
     with connected(address) as cluster, Source(cluster, author) as source:
         candidates, remarks = _fit_each(source, model, wanted, options)
-        views = [cluster.call("hearth.v1.Views/Get", [{"name": each.view}]).text for each in candidates.values()]
+        views = [view_store.find(cluster, source.named(each.view)) for each in candidates.values()]
     trained = []
     for (family, each), view in zip(candidates.items(), views):
         folder = None if out is None else Path(out) / f"{name}_{family}"
         pushed = push(
-            each.model, each.rows, name=name, view=each.view, intended_use=each.purpose, manifest=each.manifest,
+            each.model, each.rows, name=name, view=f"{view.name}@{view.version}", intended_use=each.purpose,
+            manifest=each.manifest,
             card=_with_rows(each.card, remarks[family]), address=address, author=author, out=folder, answers=each.answers,
             held_out=None if each.measured is None else each.measured.figures.area, is_reference=True, reuse=reuse,
         )
@@ -116,7 +118,7 @@ def train(
         if each.caveat:
             pushed.notes.append(each.caveat)
         if folder is not None:
-            (folder / "view.toml").write_text(view, "utf-8")
+            (folder / "view.toml").write_text(view.text, "utf-8")
         trained.append(Trained(pushed, family, each.measured))
     return trained
 

@@ -75,7 +75,7 @@ def fit(source: Source, options: Options, family: str) -> Candidate:
 
 def _recorded(source: Source) -> list[Recording]:
     found = source.ask(
-        f"SELECT device_id, fell, wrist FROM features_at('fall_detect', ({WINDOWS}), "
+        f"SELECT device_id, fell, wrist FROM features_at('{source.named('fall_detect')}', ({WINDOWS}), "
         "known_at := now(), provenance := true) WHERE wrist IS NOT NULL "
         "AND (NOT fell OR wrist_event_time > ends - INTERVAL 1 SECOND) ORDER BY device_id, ends"
     )

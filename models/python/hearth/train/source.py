@@ -9,7 +9,7 @@ from typing import Any, Optional
 import numpy as np
 
 from ..cluster import Cluster, Refused
-from ..sql import Sql
+from ..sql import Sql, pa
 from ..table import Table
 from .coverage import Remarks
 
@@ -20,6 +20,10 @@ def outcomes(purpose: str) -> str:
     return f"SELECT {columns} FROM v_outcome WHERE purpose = '{purpose}'"
 
 
+def _by_column(table: Any) -> dict[str, np.ndarray]:
+    return {name: table.column(name).to_numpy(zero_copy_only=False) for name in table.column_names}
+
+
 class Source(AbstractContextManager["Source"]):
     """The cluster's warehouse."""
 
@@ -27,25 +31,34 @@ class Source(AbstractContextManager["Source"]):
         self._cluster, self._user, self._sql = cluster, user, Sql(cluster, user)
         # What the training sets lack.
         self.remarks = Remarks()
+        # The views that are read by their version, since it may wait for its activation.
+        self._versions: dict[str, int] = {}
 
     def use_view(self, text: str) -> None:
-        """Pushes a view unless the cluster has this version of it, or a newer one."""
+        """Pushes a view unless its name means this version, or a newer one. `named` then gives the one to read."""
         head = dict(re.findall(r'^(name|version) = "?(\w+)', text, re.MULTILINE)[:2])
+        name, version = head["name"], int(head["version"])
         try:
-            if self._cluster.call("hearth.v1.Views/Get", [{"name": head["name"]}]).version >= int(head["version"]):
-                return
+            known = self._cluster.call("hearth.v1.Views/List", [{"name": name}]).views
         except Refused as refused:
             if not refused.is_unknown:
                 raise
-        self._cluster.call("hearth.v1.Views/Push", [{"text": text, "author": self._user}])
+            known = []
+        if any(each.state == "current" and each.version >= version for each in known):
+            return
+        if all(each.version != version for each in known):
+            self._cluster.call("hearth.v1.Views/Push", [{"text": text, "author": self._user}])
+        self._versions[name] = version
+
+    def named(self, view: str) -> str:
+        return f"{view}@{self._versions[view]}" if view in self._versions else view
 
     def __exit__(self, *_: object) -> None:
         """No connection outlasts a query."""
 
     def ask(self, query: str) -> dict[str, np.ndarray]:
         """The answer by column."""
-        table = self._sql.query(query)
-        return {name: table.column(name).to_numpy(zero_copy_only=False) for name in table.column_names}
+        return _by_column(self._sql.query(query))
 
     def features(self, view: str, rows: str, most: int) -> Optional[Rows]:
         """The features of a view as they were known at each row's time. `rows` is a query of the entity's key, a
@@ -74,7 +87,9 @@ class Source(AbstractContextManager["Source"]):
 
     def _training_set(self, view: str, rows: tuple[str, str], options: str) -> dict[str, np.ndarray]:
         """`rows` are the query of all outcomes, and that of the four columns of those that are read."""
-        found = self.ask(f"SELECT * FROM features_at('{view}', ({rows[1]}), {options}, provenance := true)")
+        listed = self._sql.query(f"FROM ({rows[1]}) ORDER BY md5(entity), row_at")
+        statement = f"FROM features_at('{self.named(view)}', {{sent}}, {options}, zone := 'UTC', provenance := true)"
+        found = _by_column(pa.concat_tables(self._sql.query_in_parts(statement, listed, f"reading {view}")))
         own, names = list(found)[:4], list(found)[4:-3:3]
         total = int(self.ask(f"SELECT count(*) AS n FROM ({rows[0]})")["n"][0])
         statuses = {name: found[f"{name}_status"] for name in names}

@@ -1,15 +1,17 @@
 //! Feature views: declared as text, kept in the log, in force on every node from their entry on.
 //!
 //! Every version that is not retired is in force: what it asks for is kept of the readings. A name alone
-//! means its newest version in force; a model reads the version that it was bound to when it was pushed.
+//! means its newest released version; a model reads the version that it was bound to when it was pushed.
 
+mod activation;
 mod change;
-mod rows;
+
+pub use activation::{PinnedView, Stage, ViewActivation};
 
 use features::{FeatureView, builtin};
 use imbl::OrdMap;
-use schema::Refusal;
 use schema::site::Change;
+use schema::{EntityKind, Refusal};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -30,6 +32,14 @@ pub struct ViewRecord {
     /// The entry that changed it last; 0 for what is there from the start.
     pub log_index: u64,
     pub retired: bool,
+    #[serde(default, with = "schema::added")]
+    pub stage: Stage,
+}
+
+impl ViewRecord {
+    fn is_released(&self) -> bool {
+        !self.retired && self.stage == Stage::Released
+    }
 }
 
 /// One version of a view, parsed once.
@@ -62,6 +72,9 @@ pub struct Views {
     all: OrdMap<(String, u32), Arc<KnownView>>,
     /// Which version of its view a model's version reads.
     bound: OrdMap<(String, String), u32>,
+    /// The number of rows in the table `view_activation`.
+    #[serde(default, with = "schema::added")]
+    activations: i64,
 }
 
 impl Default for Views {
@@ -74,12 +87,13 @@ impl Default for Views {
                 pushed_us: 0,
                 log_index: 0,
                 retired: false,
+                stage: Stage::Released,
             };
             // They are compiled in and parsed by a test of their own crate.
             let known = KnownView::try_from(record).ok()?;
             Some(((known.view.name().to_owned(), known.view.version()), Arc::new(known)))
         });
-        Self { all: known.collect(), bound: OrdMap::new() }
+        Self { all: known.collect(), bound: OrdMap::new(), activations: 0 }
     }
 }
 
@@ -99,13 +113,18 @@ impl Views {
         self.all.range(range).map(|(_, known)| known)
     }
 
-    /// What the name means: its newest version in force.
-    pub fn current(&self, name: &str) -> Option<&Arc<FeatureView>> {
-        let known = self.versions(name).rev().find(|known| !known.record.retired)?;
-        Some(&known.view)
+    /// The versions that the name can mean, the newest first.
+    pub fn released(&self, name: &str) -> impl Iterator<Item = &Arc<FeatureView>> {
+        let released = self.versions(name).rev().filter(|known| known.record.is_released());
+        released.map(|known| &known.view)
     }
 
-    /// The view that a text means: `night` its newest version in force, `night@2` or, as Feast writes it,
+    /// What the name means.
+    pub fn current(&self, name: &str) -> Option<&Arc<FeatureView>> {
+        self.released(name).next()
+    }
+
+    /// The view that a text means: `night` its current version, `night@2` or, as Feast writes it,
     /// `night@v2` that one, as long as it is in force.
     pub fn named(&self, text: &str) -> Option<&Arc<FeatureView>> {
         let Some((name, version)) = text.split_once('@') else { return self.current(text) };
@@ -113,12 +132,18 @@ impl Views {
         self.get(name, version).filter(|known| !known.record.retired).map(|known| &known.view)
     }
 
-    /// Each name's newest version in force.
+    /// What all versions of a view are about, also while none is current.
+    pub fn entity_of(&self, name: &str) -> Option<EntityKind> {
+        self.versions(name).next_back().map(|known| known.view.entity())
+    }
+
+    /// Each name's current version.
     pub fn all_current(&self) -> impl Iterator<Item = &Arc<FeatureView>> {
-        let is_current = |view: &Arc<FeatureView>| {
-            self.current(view.name()).is_some_and(|current| current.version() == view.version())
-        };
-        self.in_force().filter(move |view| is_current(view))
+        self.in_force().filter(|view| self.is_current(view))
+    }
+
+    fn is_current(&self, view: &FeatureView) -> bool {
+        self.current(view.name()).is_some_and(|current| current.version() == view.version())
     }
 
     /// Every version in force.
@@ -139,7 +164,7 @@ impl Views {
                 || (unlinks && view.links_to(change.table()))
         };
         match self.in_force().find(is_broken) {
-            Some(view) => Err(Refusal::Precondition(format!(
+            Some(view) => Err(Refusal::precondition(format!(
                 "view {} reads {}: retire it first",
                 view.name(),
                 change.table()
@@ -148,7 +173,7 @@ impl Views {
         }
     }
 
-    /// The newest version in force with just these features in this order.
+    /// The newest version in force with just these features in this order. Released ones go first.
     pub fn fitting(
         &self,
         name: &str,
@@ -156,8 +181,17 @@ impl Views {
         features: &[String],
     ) -> Option<&Arc<FeatureView>> {
         let in_force = self.versions(name).rev().filter(|known| !known.record.retired);
-        let mut views = in_force.map(|known| &known.view);
+        let mut views = self.released(name).chain(in_force.map(|known| &known.view));
         views.find(|view| view.entity_name() == entity && view.names().as_ref() == features)
+    }
+
+    /// The version to which a pushed model is bound.
+    pub(crate) fn for_push(&self, push: &crate::ModelPush) -> Option<&Arc<FeatureView>> {
+        let record = &push.record;
+        match push.pinned_view {
+            Some(pinned) => self.named(&format!("{}@{}", record.view, pinned.version)),
+            None => self.fitting(&record.view, &record.entity, &record.features),
+        }
     }
 
     /// The version that a model's version was bound to.

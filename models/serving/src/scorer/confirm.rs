@@ -8,8 +8,10 @@ use features::{
     Cancel, Delivery, FeatureRows, FeatureView, HistoryMark, Payload, SampleStream, Sequence,
 };
 use models::{Confirm, Manifest};
+use schema::Text;
 use schema::calendar::MINUTE_US;
 use schema::event::CLOCK_AHEAD_US;
+use schema::text::shared::{device_clock_says, doubtful};
 use scores::Finding;
 use scores::ScoringState;
 use std::num::NonZeroI64;
@@ -74,8 +76,8 @@ impl Confirmation {
         let (rule, alert) = (manifest.confirm?, manifest.alert.as_ref()?);
         let (alert_score, ring_score) = (alert.first_score(), alert.min_score);
         let (feature, sequence) = Confirm::sequence_of(view)?;
-        let is_other = |(at, _): &(usize, Sequence)| *at != feature && *at < view.features().len();
-        let others = view.sequences().iter().copied().filter(is_other).collect();
+        let is_other = |(at, _): &&(usize, Sequence)| *at != feature && *at < view.features().len();
+        let others = view.sequences().iter().filter(is_other).cloned().collect();
         Some(Self { rule, alert_score, ring_score, feature, sequence, others })
     }
 
@@ -207,13 +209,13 @@ impl Confirmation {
         // the model does not take old readings for those of the impact.
         for (at, sequence) in &self.others {
             if let Some(Payload::Sequence(values)) = rows.payloads.get_mut(&(from + at))
-                && let Some(&last) = values.last()
+                && let Some(last) = values.rchunks(sequence.channels()).next().map(<[f32]>::to_vec)
             {
                 let behind_us = (window.end_us - rows.event_times_us[from + at]).max(0);
                 let steps = (behind_us as f64 * sequence.rate_hz / 1e6).round() as usize;
                 let length = values.len();
-                values.drain(..steps.min(length));
-                values.resize(length, last);
+                values.drain(..(steps * last.len()).min(length));
+                values.extend(last.iter().cycle().take(length - values.len()));
             }
         }
     }
@@ -300,25 +302,27 @@ fn is_periodic(cancels: &[Cancel]) -> bool {
     even >= PERIODIC_GAPS_MIN && 2 * even > gaps_us.len()
 }
 
+schema::messages! {
+    silent_after_impact(): "撞击后设备不再发送数据 / the device fell silent after the impact",
+        zh: "撞击后设备不再发送数据", screen: "the device fell silent after the impact";
+}
+
 impl Window {
     /// What the case says of a window that has reached the alert threshold; `None` if it opens none.
     pub(super) fn finding(
         self,
         state: &dyn ScoringState,
-        mut reasons: Vec<String>,
+        mut reasons: Vec<Text>,
     ) -> Option<Finding> {
         if self.sequel == Sequel::Silence {
-            reasons.push(
-                "撞击后设备不再发送数据 / the device fell silent after the impact".to_owned(),
-            );
+            reasons.push(silent_after_impact());
         }
         let event_us = match self.timing {
             Timing::History => return None,
             Timing::Live => self.end_us.min(state.clock_us()),
             Timing::WrongClock { received_us } => {
                 let time = state.timestamp(self.end_us);
-                // A case joins the reasons with "; ", which completes the mark that `cases::doubt_in` reads.
-                reasons.push(format!("doubtful: the device's clock says {time}"));
+                reasons.push(doubtful(device_clock_says(time)));
                 received_us
             }
         };

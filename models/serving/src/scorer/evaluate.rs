@@ -9,7 +9,7 @@ use super::schedule::{Due, Schedule};
 use super::version::Version;
 use crate::reasons::{effects, ranked};
 use crate::watch::Codes;
-use crate::{Batch, Beside, Loaded, Routed, Rows, Sent, Serving, feature_hash, reasons};
+use crate::{Batch, Beside, Loaded, Routed, Rows, Serving, feature_hash, reasons};
 use features::FeatureRows;
 use metrics::Origin;
 use schema::EntityKind;
@@ -126,9 +126,9 @@ impl Evaluation {
         // Statistics and shadows are about what happens, not about timers and sweeps.
         if entities.iter().any(|entity| entity.due.causes.any(Causes::EVENT | Causes::ROW)) {
             model.runs.count(begun, count as u64, scores.iter().all(|score| !score.is_nan()));
-            let (sent, took) = (&Sent::default(), begun.elapsed());
+            let took = begun.elapsed();
             let beside =
-                Beside { routed, answered: model, rows: batch, scores: &scores, sent, took };
+                Beside { routed, answered: model, rows: batch, scores: &scores, given: &[], took };
             let keys = entities.iter().flat_map(|it| it.rows.clone().map(|_| it.due.key.as_str()));
             serving.models.shade(&beside, keys);
         }
@@ -210,8 +210,7 @@ impl Evaluation {
                 if change.causes.any(Causes::EVENT) { GATHER_EVENTS } else { GATHER_OTHERS };
             is_urgent |= score.finding.is_some() || change.causes.any(Causes::EVENT | Causes::ROW);
             let band = model.grade(change.to, read.0.values(), read.1).band;
-            outbox.is_pressing |=
-                change.causes.any(Causes::LIVE_EVENT) && self.version.is_emergency();
+            outbox.is_pressing |= change.causes.any(Causes::LIVE_EVENT);
             outbox.push(model, score, (band, &reasons), within, origin);
         }
         is_urgent
@@ -233,7 +232,7 @@ impl Evaluation {
         let words = raising.take(REASONS_IN_A_CASE).map(|(name, value, _)| {
             let phrase = model.phrase(name, *value);
             let has_label = manifest.reasons.contains_key(name);
-            if has_label { phrase.bilingual() } else { phrase.with_number(*value).bilingual() }
+            if has_label { phrase.text() } else { phrase.with_number(*value).text() }
         });
         let state = serving.host.state();
         if let Some(window) = self.windows.get(row) {

@@ -6,13 +6,14 @@ use super::policy::Causes;
 use super::progress::Progress;
 use super::schedule::{Due, Schedule};
 use super::sweep::{Purpose, Sweeps};
+use super::unused_counts::UnusedCounts;
 use super::version::Version;
 use crate::admission::yield_to_others;
 use crate::{Routed, Serving};
 use features::{FeatureView, RowBatch, Store};
 use models::Priority;
 use schema::table::{Table, decode_row};
-use schema::{EntityKind, Kind, civil};
+use schema::{EntityKind, Kind, KindSet, civil};
 use scores::{Affected, ScoringState};
 use serving_host::{ChangedInputs, Interest};
 use std::collections::VecDeque;
@@ -43,6 +44,8 @@ pub(super) struct Job {
     /// The active version, and the canary if there is one.
     versions: Vec<Arc<Version>>,
     interest: Arc<Interest>,
+    /// How many of `versions` were in memory when `interest` was made.
+    in_memory: usize,
     progress: Arc<Progress>,
     schedule: Schedule,
     /// Changed rows whose readers have not been looked up yet.
@@ -86,6 +89,7 @@ impl Job {
             kind,
             versions: Vec::new(),
             interest: Arc::default(),
+            in_memory: 0,
             progress,
             schedule: Schedule::default(),
             changed_rows: VecDeque::new(),
@@ -106,18 +110,21 @@ impl Job {
     pub(super) fn route(&mut self, state: &dyn ScoringState, routed: Routed) {
         if self.versions.is_empty() || !self.routed.answers_as(&routed) {
             self.versions = routed.answering().filter_map(Version::of).map(Arc::new).collect();
+            self.schedule.forget_counted();
             self.sweeps = Sweeps::new();
             self.sweeps.request(Purpose::Recovery);
         }
         self.routed = routed;
-        let kinds = (0..Kind::CODES as u8).filter_map(Kind::from_code).filter(|kind| {
-            let name = state.features().kinds().name(*kind);
-            self.views().flat_map(FeatureView::definitions).any(|it| it.source.reads_kind(name))
-        });
+        self.in_memory = self.count_in_memory();
+        let mut kinds = KindSet::default();
+        for feature in self.views().flat_map(FeatureView::definitions) {
+            feature.source.add_kinds_to(&mut kinds, state.features().kinds());
+        }
         let tables = civil::TABLES.iter().map(|table| table.name);
         self.interest = Arc::new(Interest {
             entity: Some(self.kind),
-            kinds: kinds.fold(0, |bits, kind| bits | 1 << kind.code()),
+            kinds,
+            unused_kinds: self.unused_kinds(state),
             models: self
                 .views()
                 .flat_map(FeatureView::scores)
@@ -128,6 +135,18 @@ impl Job {
                 .collect(),
         });
         self.progress.feed.follow(Arc::clone(&self.interest));
+    }
+
+    fn count_in_memory(&self) -> usize {
+        self.versions.iter().filter_map(|version| version.unused_counts()).count()
+    }
+
+    /// None while a canary or a shadow runs, which may use them. Positions are those of the version's own list.
+    fn unused_kinds(&self, state: &dyn ScoringState) -> Vec<Kind> {
+        let is_alone = !self.routed.is_split() && !self.routed.has_shadow();
+        let versions = self.versions.iter().filter(|_| is_alone);
+        let names = versions.filter_map(|it| it.unused_counts()).flat_map(UnusedCounts::kinds);
+        names.map_while(|name| state.features().kinds().resolve(name)).collect()
     }
 
     fn views(&self) -> impl Iterator<Item = &FeatureView> {
@@ -149,6 +168,9 @@ impl Job {
     /// Queues the entities whose inputs have changed.
     pub(super) fn note(&mut self, state: &dyn ScoringState, changed: &ChangedInputs) {
         self.outbox.settle();
+        if self.in_memory != self.count_in_memory() {
+            self.route(state, self.routed.clone());
+        }
         // A backfill changes windows without any event.
         let is_backfilling = state.features().backfill().is_some()
             && self.views().any(|view| !state.features().has_history(view));
@@ -161,8 +183,15 @@ impl Job {
         let own = changed.touches.iter().filter(|touch| self.interest.includes(touch));
         self.schedule.prefetch(own.map(|touch| touch.slot as usize));
         for (touch, origin) in changed.touches_by_entry() {
-            if self.interest.includes(touch) {
-                let slot = touch.slot as usize;
+            let slot = touch.slot as usize;
+            let changes_nothing = || {
+                let unused =
+                    self.interest.unused_kinds.iter().position(|it| it.code() == touch.kind_code);
+                touch.is_live
+                    && touch.at_us <= now_us
+                    && unused.is_some_and(|position| self.schedule.has_counted(slot, position))
+            };
+            if self.interest.includes(touch) && !changes_nothing() {
                 let key = || state.features().key(touch.entity, slot);
                 self.schedule.touch(
                     slot,

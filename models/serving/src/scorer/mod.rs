@@ -15,6 +15,7 @@ mod sweep;
 #[cfg(test)]
 mod tests;
 mod time_inputs;
+mod unused_counts;
 mod version;
 mod worker;
 

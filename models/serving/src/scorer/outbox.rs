@@ -18,7 +18,7 @@ const COMMANDS_IN_FLIGHT: usize = 16;
 const BACKGROUND_IN_FLIGHT: usize = 3 * SCORES_PER_COMMAND;
 /// How long scores that open no case may wait for a log entry that is written anyway.
 const SHARE_ENTRY_WITHIN: Duration = Duration::from_millis(25);
-/// The same for an emergency model: about the time that an entry of its own takes.
+/// The same for the score of a live event: about the time that an entry of its own takes.
 const PRESSING_WITHIN: Duration = Duration::from_millis(2);
 /// The pause after a command has failed, before it is proposed again.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -31,7 +31,7 @@ pub(super) struct Outbox {
     send_by: Option<Instant>,
     /// So many of the last closed scores lack their region.
     unplaced: usize,
-    /// An unsent score is an emergency model's answer to a live event.
+    /// An unsent score is the answer to a live event.
     pub is_pressing: bool,
     /// The newest uncommitted score of each entity, with its version, the index that it read and its basis.
     uncommitted: HashMap<String, (Arc<Loaded>, f32, u64, Basis)>,

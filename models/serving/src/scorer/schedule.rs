@@ -5,6 +5,7 @@
 
 use super::confirm::Suspicion;
 use super::policy::Causes;
+use super::unused_counts::KindBits;
 use metrics::Origin;
 use schema::{Interner, Key, prefetch};
 use std::cmp::Reverse;
@@ -25,6 +26,8 @@ pub(super) struct Tracked {
     pub quiet_until_us: Option<NonZeroI64>,
     /// Whether the device's data was faulty at its last window.
     pub was_faulty: bool,
+    /// The kinds that the model does not use, and whose counts were above 0 when it was last read.
+    counted: KindBits,
     /// When its timer fires; 0 for no timer.
     due_us: i64,
     /// The time of its entry in the heap, which is never later than `due_us`; 0 for none.
@@ -102,6 +105,27 @@ impl Schedule {
         let Some(id) = id else { return };
         self.ahead.extend(ahead_us.map(|at_us| Reverse((at_us, id, is_live))));
         self.enqueue(id, is_live, origin.time_us, is_live.then_some(origin.index));
+    }
+
+    /// Whether a live event of the unused kind at this position would change nothing for an entity.
+    pub(super) fn has_counted(&self, slot: usize, position: usize) -> bool {
+        let id = self.by_slot.get(slot).copied().flatten();
+        let tracked = id.and_then(|id| self.entities.get(id as usize));
+        tracked.is_some_and(|it| !it.is_muted && (it.counted >> position) & 1 == 1)
+    }
+
+    /// An entity that only sweeps read gets no record for it.
+    pub(super) fn set_counted(&mut self, due: &Due, counted: KindBits) {
+        if let Some(tracked) = due.id.and_then(|id| self.entities.get_mut(id)) {
+            tracked.counted = counted;
+        }
+    }
+
+    /// The positions of unused kinds are those of one version.
+    pub(super) fn forget_counted(&mut self) {
+        for tracked in &mut self.entities {
+            tracked.counted = 0;
+        }
     }
 
     fn enqueue(&mut self, id: u32, is_live: bool, time_us: i64, index: Option<u64>) {

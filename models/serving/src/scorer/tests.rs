@@ -25,7 +25,10 @@ async fn open(dir: &Path, model: &str) -> (Arc<MemoryHost>, Arc<Serving>) {
     host.apply(|state, at| {
         let view =
             (String::from_utf8(package.files()["view.toml"].clone()).unwrap(), "a".to_owned());
-        state.scoring.push_view(at, view, &mut state.features, &mut Changes::default()).unwrap();
+        state
+            .scoring
+            .push_view(at, view, false, &mut state.features, &mut Changes::default())
+            .unwrap();
         state.scoring.scores.migrate();
         let (registry, gates) = (&mut state.scoring.registry, Gates::default());
         let by = By { actor: "b", reason: "", forced: false, now_us: NOW_US, log_index: at.index };
@@ -79,11 +82,11 @@ async fn start(dir: &Path) -> Arc<MemoryHost> {
 
 fn read_gas(host: &MemoryHost, home: &str, percent: f64) {
     host.apply(|state, at| {
-        let (entity, kind) = (EntityKind::Dwelling, "gas".parse().unwrap());
+        let (entity, kind) = (EntityKind::Dwelling, schema::Kind::Gas);
         let at_us = NOW_US - 1_000_000 + at.index as i64;
         state.features.record(entity, home, kind, at_us, percent);
         let slot = state.features.find(entity, home).unwrap() as u32;
-        vec![Touch { entity, slot, kind, at_us, is_live: true }]
+        vec![Touch { entity, slot, kind_code: kind.code(), at_us, is_live: true }]
     });
 }
 

@@ -1,7 +1,7 @@
 //! When a row of features changes next if nothing happens: windows move on, values age, stillness grows.
 
 use super::sweep::REFRESH_EVERY;
-use features::{Aggregate, FeatureView, Source, Window};
+use features::{Aggregate, Decay, FeatureView, Source, Window};
 use models::Manifest;
 use schema::calendar::{HOUR_US, MINUTE_US};
 
@@ -27,7 +27,8 @@ impl Pace {
                 | Aggregate::RatePerH
                 | Aggregate::MissedS
                 | Aggregate::SustainedSinceS
-        );
+                | Aggregate::Decayed(Decay::Sum | Decay::Count, _)
+        ) || window.is_some_and(Window::is_of_seconds);
         self.shortest = self.shortest.into_iter().chain(window).min();
     }
 
@@ -56,7 +57,8 @@ pub(super) struct TimeInputs {
 impl TimeInputs {
     pub(super) fn of(view: &FeatureView, manifest: &Manifest) -> Self {
         let mut inputs = Self::default();
-        inputs.of_readings.is_continuous = view.reads_clock();
+        // No event of this entity announces a change of another one.
+        inputs.of_readings.is_continuous = view.reads_clock() || !view.joins().is_empty();
         for (at, feature) in view.definitions().iter().enumerate() {
             match feature.source {
                 Source::Window { aggregate, window, .. } => {
@@ -110,6 +112,9 @@ mod tests {
             ("aggregate = 'time_since_s'", 400_000, Some(60)),
             ("aggregate = 'max', window = '5m'", 10, Some(50)),
             ("aggregate = 'max', window = '7d'", 10, None),
+            ("aggregate = 'count', window = '10s'", 10, Some(1)),
+            ("aggregate = 'decayed_sum_1h'", 400_000, Some(60)),
+            ("aggregate = 'sum'", 10, None),
             ("aggregate = 'last', ttl_us = 20_000_000", 10, Some(20)),
         ] {
             let text = format!(

@@ -2,11 +2,12 @@
 
 use super::confirm::Confirmation;
 use super::time_inputs::TimeInputs;
+use super::unused_counts::UnusedCounts;
 use crate::{Batch, Loaded};
 use features::{FeatureDef, FeatureView, Source};
 use models::Priority;
 use parking_lot::Mutex;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 const LOG_FAILURES_EVERY: Duration = Duration::from_mins(1);
@@ -16,6 +17,7 @@ pub(super) struct Version {
     pub model: Arc<Loaded>,
     pub view: Arc<FeatureView>,
     pub time_inputs: TimeInputs,
+    unused_counts: OnceLock<UnusedCounts>,
     /// It has a sequence, and no aggregate of readings or rows.
     pub reads_only_sequences: bool,
     pub confirmation: Option<Confirmation>,
@@ -25,7 +27,7 @@ pub(super) struct Version {
 impl Version {
     /// `None` for a version that answers only calls.
     pub(super) fn of(model: &Arc<Loaded>) -> Option<Self> {
-        let view = Arc::clone(model.view().filter(|_| model.lacking_request(&[]).is_none())?);
+        let view = Arc::clone(model.view().filter(|_| model.why_only_calls().is_none())?);
         let time_inputs = TimeInputs::of(&view, model.manifest());
         let is_aggregate =
             |it: &FeatureDef| matches!(it.source, Source::Window { .. } | Source::Rows { .. });
@@ -34,11 +36,18 @@ impl Version {
         Some(Self {
             model: Arc::clone(model),
             confirmation: Confirmation::of(&view, model.manifest()),
+            unused_counts: OnceLock::new(),
             view,
             time_inputs,
             reads_only_sequences,
             failure_logged: Mutex::default(),
         })
+    }
+
+    /// `None` until the model is in memory. This loads nothing, because callers hold the state's lock.
+    pub(super) fn unused_counts(&self) -> Option<&UnusedCounts> {
+        self.model.lazy.get()?;
+        Some(self.unused_counts.get_or_init(|| UnusedCounts::of(&self.model, &self.view)))
     }
 
     /// Whether it is a safety model that opens major or critical cases.

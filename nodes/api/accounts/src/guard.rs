@@ -1,5 +1,6 @@
 //! Finds out who calls: by the certificate of a node, a token, a name and a password, or a provider's word.
 
+use crate::messages;
 use crate::passwords::{Passwords, random};
 use crate::provider::Provider;
 use crate::uses::Uses;
@@ -25,7 +26,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 use tls::{Acceptor, Credentials, Protocol};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// What a call is for, where somebody has roles for several purposes.
 const PURPOSE: &str = "hearth-purpose";
@@ -156,7 +157,7 @@ pub(super) async fn find(
         Box::pin(catch_up(api)).await?;
         found = look_up();
     }
-    let caller = found.map_err(|why| unknown_token(api, why.to_string()))?;
+    let caller = found.map_err(|why| unknown_token(api, why))?;
     api.guard.uses.note(&caller);
     if shown.is_some() { exhibition::limit(&caller) } else { Ok(caller) }
 }
@@ -170,7 +171,7 @@ async fn catch_up(api: &AccountsApi) -> Result<(), Status> {
 }
 
 /// A node that is being rebuilt cannot tell that a token is wrong, and a sender must try again.
-fn unknown_token(api: &AccountsApi, why: String) -> Status {
+fn unknown_token(api: &AccountsApi, why: schema::Refusal) -> Status {
     let status = api.replica.raft().status();
     let own = status.members.iter().find(|member| member.id == status.node_id);
     let is_current = own.is_some_and(|own| match own.role {
@@ -178,7 +179,7 @@ fn unknown_token(api: &AccountsApi, why: String) -> Status {
         _ => own.standing == raft::Standing::Up,
     });
     if is_current && !api.replica.machine().read().access().is_empty() {
-        return Status::unauthenticated(why);
+        return proto::status(Code::Unauthenticated, why);
     }
     Status::unavailable("this node has not received the cluster's accounts yet: ask another one")
 }
@@ -302,7 +303,7 @@ async fn sign_in_until(
         let known = state.access().password_of(name, from, now(api));
         (known.map(Option::<&Phc>::cloned), state.access().has_totp(name))
     };
-    let known = known.map_err(|why| Status::unauthenticated(why.to_string()))?;
+    let known = known.map_err(|why| proto::status(Code::Unauthenticated, why))?;
     let appended = TotpCode::split_off(password).filter(|_| has_totp && code.is_none());
     if let Some((password, appended)) = appended
         && api.guard.passwords.fits(password, known.clone()).await?
@@ -311,7 +312,7 @@ async fn sign_in_until(
     } else if !api.guard.passwords.fits(password, known).await? {
         let failure = Failure { name: name.chars().take(64).collect(), from };
         step(api, AccessStep::Fail(vec![failure])).await?;
-        return Err(Status::unauthenticated("name and password do not belong together"));
+        return Err(proto::status(Code::Unauthenticated, messages::wrong_password()));
     }
     let token = sign_in_text(&random()?);
     let wanted = NewSignIn {
@@ -320,13 +321,20 @@ async fn sign_in_until(
         second_factor: end.is_certified_as(name),
         provided: None,
     };
+    let lacks_code = has_totp && code.is_none() && !wanted.second_factor;
     let (by, wanted) = (By::word(name, Some(from)), Box::new(wanted));
     let wanted = match code {
         Some(code) => AccessStep::SignInWithCode(by, wanted, code),
         None => AccessStep::SignIn(by, wanted),
     };
     step(api, wanted).await.map_err(|status| match status.code() {
-        tonic::Code::FailedPrecondition if has_totp => Status::unauthenticated(status.message()),
+        // A refusal of the state has no code until an upgrade is finished, and clients prompt by this one.
+        Code::FailedPrecondition if lacks_code => {
+            proto::status(Code::Unauthenticated, access::one_time_code_required(name))
+        }
+        Code::FailedPrecondition if has_totp => {
+            proto::status(Code::Unauthenticated, proto::text_of(&status))
+        }
         _ => status,
     })?;
     Ok((token, i64::MAX))

@@ -22,6 +22,7 @@ mod log;
 pub mod machines;
 pub mod members;
 mod message;
+mod messages;
 pub mod middleware;
 pub mod pages;
 mod passwords;

@@ -15,7 +15,7 @@ use handlers::expiry;
 use handlers::http::{error_json, refuse};
 use handlers::limits::connections::CameFrom;
 use hyper::body::{Body as _, Frame};
-use proto::Permit;
+use proto::{Language, Permit};
 use std::sync::Arc;
 use tonic::Code;
 
@@ -27,7 +27,8 @@ pub async fn admitted(
     next: Next,
 ) -> Response {
     if api.is_open && !exhibition::is_marked(request.headers()) {
-        request.extensions_mut().insert(Permit::Open);
+        let permit = Permit::new(None, request.headers());
+        request.extensions_mut().insert(permit);
         return within(anybody(), next.run(request)).await;
     }
     let route =
@@ -37,7 +38,9 @@ pub async fn admitted(
     match admit(&api, &call, request.headers(), &from.0.end).await {
         Ok(caller) => {
             let mut admission = Admission::new(&api, caller, call);
-            request.extensions_mut().insert(Permit::Under(admission.enforcement.clone()));
+            let permit = Permit::new(Some(admission.enforcement.clone()), request.headers());
+            let language = permit.language();
+            request.extensions_mut().insert(permit);
             let response = admission.run(Box::pin(next.run(request))).await.and_then(|response| {
                 if response.status().is_success() {
                     admission.enforcement.check_route(&route)?;
@@ -48,7 +51,7 @@ pub async fn admitted(
             if admission.enforcement.has_refused() || response.status() == StatusCode::FORBIDDEN {
                 admission.audit_refusal();
             }
-            until_revoked(response, admission)
+            until_revoked(response, admission, language)
         }
         Err(status) => {
             let mut answer = refuse(&status);
@@ -63,7 +66,7 @@ pub async fn admitted(
 }
 
 /// Server-sent events end with an error event. Any other stream is aborted, so that it does not look complete.
-fn until_revoked(response: Response, mut admission: Admission) -> Response {
+fn until_revoked(response: Response, mut admission: Admission, language: Language) -> Response {
     if response.body().size_hint().exact().is_some() {
         return response;
     }
@@ -73,7 +76,7 @@ fn until_revoked(response: Response, mut admission: Admission) -> Response {
         .is_some_and(|kind| kind == "text/event-stream");
     let last = async move {
         let status = admission.revoked().await;
-        let event = format!("event: error\ndata: {}\n\n", error_json(&status));
+        let event = format!("event: error\ndata: {}\n\n", error_json(&status, language));
         if is_events { Ok(Frame::data(bytes::Bytes::from(event))) } else { Err(status) }
     };
     response.map(|body| Body::new(expiry::until(tonic::body::Body::new(body), last)))

@@ -115,11 +115,18 @@ async fn sign_in_here(
     }
     submit(&api, &typed, &from).await.unwrap_or_else(|status| {
         let said = match typed.new_password.as_str() {
-            "" => format!("登录未成功。{}", status.message()),
-            _ => format!("{CHOOSE_PASSWORD} ({})", status.message()),
+            "" => format!("登录未成功。{}", in_both_languages(&status)),
+            _ => format!("{CHOOSE_PASSWORD} ({})", in_both_languages(&status)),
         };
         (StatusCode::UNAUTHORIZED, form(&api, &said, &typed.name, "")).into_response()
     })
+}
+
+/// These pages come before a language is chosen.
+fn in_both_languages(status: &Status) -> String {
+    let (chinese, english) =
+        (proto::text_of(status).render(proto::Language::Chinese), status.message());
+    if chinese == english { chinese } else { chinese + english }
 }
 
 /// Signs in, after changing the password if a new one was typed.

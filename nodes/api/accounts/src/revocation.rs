@@ -8,7 +8,7 @@ use authorization::status::denied;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const CHECK_EVERY: Duration = Duration::from_millis(200);
 
@@ -68,7 +68,7 @@ impl Admission {
     fn check(&self) -> Result<(), Status> {
         let now_us = now(&self.api);
         let current = self.api.replica.machine().read().access().renew(&self.caller, now_us);
-        let current = current.map_err(|why| Status::unauthenticated(why.to_string()))?;
+        let current = current.map_err(|why| proto::status(Code::Unauthenticated, why))?;
         current.may_call(&self.call).map_err(denied)?;
         if !current.covers(&self.caller) {
             // Clients retry this status, and then get what the new rights allow.

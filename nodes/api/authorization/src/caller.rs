@@ -1,11 +1,12 @@
 //! Who calls, for whatever is written down about a call and for what they may see. The doors find out and say it
 //! here; it holds for the task that answers.
 
+use crate::messages;
 use access::{Caller, CallerKind};
 use cases::tasks::TaskAction;
 use state::State;
 use std::sync::{Arc, LazyLock};
-use tonic::Status;
+use tonic::{Code, Status};
 
 tokio::task_local! {
     static CALLER: Arc<Caller>;
@@ -81,12 +82,12 @@ pub fn check_does_casework(state: &State, caller: &Caller) -> Result<(), Status>
 }
 
 pub fn work_of_another_role() -> Status {
-    Status::failed_precondition("this is the work of another role")
+    proto::status(Code::FailedPrecondition, cases::refusal_texts::task_of_another_role())
 }
 
 pub(crate) fn unseen(caller: &Caller) -> Status {
-    Status::permission_denied(format!(
-        "this is about nobody who lives in {}, which {} sees",
-        caller.area, caller.name
-    ))
+    proto::status(
+        Code::PermissionDenied,
+        messages::resident_outside_area(caller.area.to_string(), &caller.name),
+    )
 }

@@ -15,6 +15,7 @@ mod audit;
 pub mod caller;
 pub mod deadline;
 pub mod enforcement;
+mod messages;
 pub mod person_scope;
 pub mod protection;
 pub mod reading;

@@ -1,6 +1,7 @@
 //! The only way from a call into the log for a command that can uncover a danger.
 
 use crate::Api;
+use crate::messages;
 use crate::write_scope::commit_reviewed;
 use proto::ErrorCode;
 use proto::hearth::Uncovered;
@@ -101,10 +102,7 @@ pub fn would_uncover(all: &[Uncovered]) -> Status {
     let mut named: Vec<String> =
         all.iter().take(NAMED_MAX).map(|it| format!("{:.120}", it.summary)).collect();
     named.extend((all.len() > NAMED_MAX).then(|| format!("{} more", all.len() - NAMED_MAX)));
-    ErrorCode::WouldUncover.status(format!(
-        "nothing was changed, because this would leave dangers uncovered ({}): to accept that, set accept_uncovered, or for a load or unload send the header {ACCEPT_HEADER}: true",
-        named.join("; ")
-    ))
+    ErrorCode::WouldUncover.status(messages::change_would_uncover(named.join("; "), ACCEPT_HEADER))
 }
 
 /// One message for each danger, means and acknowledgement.

@@ -4,7 +4,7 @@ use crate::deadline;
 use crate::status::from_raft;
 use raft::ReadLevel;
 use replica::Replica;
-use replica::reading::{check_position, parse, reach_by};
+use replica::reading::{check_position, parse, reach_by, reach_level};
 use std::time::Duration;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
@@ -40,6 +40,11 @@ pub async fn reach(
     Box::pin(reach_by(replica, level, deadline::of(metadata)))
         .await
         .map_err(|error| from_raft(&error))
+}
+
+/// Waits until this node has applied all that the cluster has committed.
+pub async fn catch_up(replica: &Replica) -> Result<(), Status> {
+    reach_level(replica, ReadLevel::Linearizable).await.map(drop).map_err(|error| from_raft(&error))
 }
 
 /// The history that the caller's positions belong to, if it names one.

@@ -6,7 +6,8 @@ use crate::caller::{current, sees};
 use crate::status::from_refusal;
 use access::{Caller, Opened, Seen};
 use schema::Class;
-use tonic::Status;
+use schema::text::shared;
+use tonic::{Code, Status};
 
 /// Whether a search finds a resident for the caller: in their regions and not restricted, or by emergency access.
 pub fn finds(state: &state::State, caller: &Caller, resident: &str) -> bool {
@@ -15,7 +16,7 @@ pub fn finds(state: &state::State, caller: &Caller, resident: &str) -> bool {
 }
 
 pub fn nobody(resident: &str) -> Status {
-    Status::not_found(format!("no resident {resident:?}"))
+    proto::status(Code::NotFound, shared::resident_not_found(resident))
 }
 
 /// Whether the caller may look at somebody who lives there, and what of them; that is written down first.

@@ -24,10 +24,10 @@ pub fn from_raft(error: &raft::Error) -> Status {
 
 pub fn from_refusal(refusal: Refusal) -> Status {
     match refusal {
-        Refusal::NotFound(said) => Status::not_found(said),
-        Refusal::Precondition(said) => Status::failed_precondition(said),
-        Refusal::Invalid(said) => Status::invalid_argument(said),
-        Refusal::Exhausted(said) => Status::resource_exhausted(said),
+        Refusal::NotFound(text) => proto::status(Code::NotFound, text),
+        Refusal::Precondition(text) => proto::status(Code::FailedPrecondition, text),
+        Refusal::Invalid(text) => proto::status(Code::InvalidArgument, text),
+        Refusal::Exhausted(text) => proto::status(Code::ResourceExhausted, text),
     }
 }
 
@@ -40,9 +40,8 @@ pub fn over_limit(status: Status) -> Status {
 }
 
 /// A refusal of somebody who is known.
-#[expect(clippy::needless_pass_by_value, reason = "for map_err")]
 pub fn denied(why: Refusal) -> Status {
-    Status::permission_denied(why.to_string())
+    proto::status(Code::PermissionDenied, why)
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "for map_err")]

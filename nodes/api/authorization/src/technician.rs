@@ -45,7 +45,7 @@ fn is_too_wide(state: &State, silence: &SilenceWanted) -> bool {
 fn is_of_others(state: &State, command: &Command) -> bool {
     match command {
         Command::Once { command, .. } => is_of_others(state, command),
-        Command::StepCase(step) | Command::StepSeenCase(step, _) => {
+        Command::StepCase(step) => {
             is_others_case(state, &step.alert_id) || is_others_case(state, &step.into)
         }
         Command::BeginSilence(silence) => is_too_wide(state, silence),

@@ -2,5 +2,6 @@
 
 pub mod cases;
 pub mod field_work;
+mod refusal_texts;
 pub mod rules;
 pub mod tasks;

@@ -72,10 +72,7 @@ impl Rules for RulesService {
             let said = format!("actor and note may have {TEXT_BYTES_MAX} bytes each");
             return Err(Status::invalid_argument(said));
         }
-        let rules = rules::Rules::parse(&request.text).and_then(rules::Rules::with_codes);
-        let rules = rules.map_err(Status::invalid_argument)?;
-        let kinds = self.0.replica.machine().event_check().kinds;
-        rules.check_kinds(&kinds).map_err(Status::invalid_argument)?;
+        let rules = checked(&self.0, &request.text)?;
         if rules.has_night_habits() {
             let known = self.0.replica.until_upgraded().await;
             known.map_err(|error| authorization::status::from_raft(&error))?;
@@ -121,10 +118,20 @@ impl Rules for RulesService {
     }
 }
 
+/// The set as it would be pushed.
+fn checked(api: &Api, text: &str) -> Result<rules::Rules, Status> {
+    let invalid = |why| proto::status(tonic::Code::InvalidArgument, why);
+    let rules = rules::Rules::parse(text).and_then(rules::Rules::with_codes).map_err(invalid)?;
+    rules.check_kinds(&api.replica.machine().event_check().kinds).map_err(invalid)?;
+    Ok(rules)
+}
+
 async fn trial(api: &Api, request: &TryRulesRequest) -> Result<RulesTrial, Status> {
     if request.hours > TRIAL_HOURS_MAX {
         return Err(Status::invalid_argument(format!("hours is 1 to {TRIAL_HOURS_MAX}")));
     }
+    // The trial's own refusal is English only.
+    checked(api, &request.text)?;
     paging::until_recorded(api).await?;
     let until_us = api.replica.raft().now_us();
     let from_us =

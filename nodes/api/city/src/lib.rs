@@ -5,15 +5,13 @@ mod offers;
 mod transfers;
 
 use authorization::caller::{acting, current};
-use authorization::status::from_raft;
+use authorization::reading::catch_up;
 use futures::stream::BoxStream;
 use proto::hearth::city_server::City;
 use proto::hearth::{
     CityOffer, CityStatus, DistrictStatus, GetCityStatusRequest, OfferChunk, PublishRequest,
     PushOfferRequest, ReadOfferRequest,
 };
-use raft::ReadLevel;
-use replica::reading::reach_level;
 use schema::regions::full_region_code;
 use state::Command;
 use state::city::CityStep;
@@ -40,17 +38,12 @@ fn district(api: &CityApi) -> Result<&config::Publish, Status> {
     })
 }
 
-async fn catch_up(api: &CityApi) -> Result<(), Status> {
-    let reached = reach_level(&api.replica, ReadLevel::Linearizable).await;
-    reached.map(drop).map_err(|error| from_raft(&error))
-}
-
 /// Returns the step's log index once this node has applied it. The step writes its own audit entry.
 async fn commit(api: &CityApi, step: CityStep, actor: &str) -> Result<u64, Status> {
     let by = access::Seen { who: acting(actor), ..current().saw("", "") };
     let (index, _) =
         api.commit(&Command::StepCity { step: Box::new(step), by: Box::new(by) }).await?;
-    catch_up(api).await.map(|()| index)
+    catch_up(&api.replica).await.map(|()| index)
 }
 
 fn own_status(api: &CityApi, settings: &config::Publish) -> CityStatus {
@@ -108,7 +101,7 @@ impl City for CityService {
     async fn get_status(&self, _: Request<GetCityStatusRequest>) -> Answer<CityStatus> {
         let Some(city) = self.0.replica.warehouse().city() else {
             let settings = district(&self.0)?;
-            catch_up(&self.0).await?;
+            catch_up(&self.0.replica).await?;
             return Ok(Response::new(own_status(&self.0, settings)));
         };
         let (snapshot, caller) = (city.snapshot(), current());

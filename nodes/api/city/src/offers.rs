@@ -1,8 +1,9 @@
 //! Models, policies and packs that a city offers to all its districts. The bucket is the only record of an offer.
 
-use crate::{CityApi, catch_up, commit, district};
+use crate::{CityApi, commit, district};
 use access::Right;
 use authorization::caller::{acting, current};
+use authorization::reading::catch_up;
 use authorization::status::from_refusal;
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, stream};
@@ -62,7 +63,7 @@ fn check_city(api: &CityApi) -> Result<(), Status> {
 /// An offer takes the right that pushing the same thing takes.
 fn check_right(kind: OfferKind) -> Result<(), Status> {
     let caller = current();
-    let refused = |why: schema::Refusal| Status::permission_denied(why.to_string());
+    let refused = authorization::status::denied;
     match kind {
         OfferKind::Model => caller.may(Right::PushModels).map_err(refused),
         OfferKind::Policy => caller.may(Right::SetPolicies).map_err(refused),
@@ -122,7 +123,7 @@ type Standings = Vec<(String, Option<Vec<OfferStanding>>)>;
 async fn standings(api: &CityApi) -> Result<Standings, Status> {
     let Some(city) = api.replica.warehouse().city() else {
         let own = full_region_code(&district(api)?.district);
-        catch_up(api).await?;
+        catch_up(&api.replica).await?;
         return Ok(vec![(own, Some(state::city::offer_standings(&api.replica.machine().read())))]);
     };
     let (snapshot, caller) = (city.snapshot(), current());
@@ -273,7 +274,7 @@ pub(super) async fn step(api: &CityApi, request: StepOfferRequest) -> Result<Cit
         }
     };
     district(api)?;
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let Offer { kind, name, mut version, .. } = offer.clone();
     if kind == OfferKind::Pack {
         let installed =

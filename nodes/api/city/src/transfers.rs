@@ -1,6 +1,7 @@
 //! A clerk's steps in the handover of a resident. The leader carries them to the other district.
 
-use crate::{CityApi, catch_up, commit, district};
+use crate::{CityApi, commit, district};
+use authorization::reading::catch_up;
 use handlers::paging;
 use handlers::paging::Page;
 use handlers::query::ask;
@@ -76,7 +77,7 @@ async fn start(
 
 pub(super) async fn step(api: &CityApi, request: StepTransferRequest) -> Result<Transfer, Status> {
     let own = &district(api)?.district;
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let (id, reason) = (request.id.clone(), request.reason.trim().to_owned());
     let (id, step) = match request.action.as_str() {
         "start" => start(api, &request).await?,
@@ -108,7 +109,7 @@ pub(super) async fn list(
 ) -> Result<ListTransfersResponse, Status> {
     let own = &district(api)?.district;
     let ListTransfersRequest { id, all, limit, behind } = request;
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let transfers = api.replica.machine().read().city().transfers.all.clone();
     if !id.is_empty() && !transfers.contains_key(&id) {
         return Err(Status::not_found(format!("no handover \"{id:.64}\"")));

@@ -15,7 +15,7 @@ pub const WARM_UP_US: i64 = 48 * HOUR_US;
 pub const HANDLED_S: u32 = 3_600;
 /// Slices are made of stretches of this length.
 const STRETCH_US: i64 = 10_000_000;
-/// Rows are counted a week at a time, except for those older than this.
+/// Rows are counted a week at a time and read a day at a time, except for those older than this.
 const WEEKLY_US: i64 = 400 * DAY_US;
 const NICE: i32 = 10;
 
@@ -44,7 +44,8 @@ pub async fn slices(
         );
         for row in ask_of(reader, &sql, Vec::new(), 0).await?.rows {
             let [Value::Int(at_us), Value::Int(count)] = row[..] else { continue };
-            if rows > 0 && at_us > start && (rows + count > rows_max || at_us - start > DAY_US) {
+            let is_long = at_us - start > DAY_US && at_us > period.end - WEEKLY_US;
+            if rows > 0 && at_us > start && (rows + count > rows_max || is_long) {
                 slices.push(start..at_us);
                 (start, rows) = (at_us, 0);
             }

@@ -2,12 +2,14 @@
 
 use crate::error_codes::CodedError;
 use axum::Extension;
-use axum::extract::Query;
+use axum::extract::{Query, Request};
 use axum::http::{StatusCode, header};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use proto::Permit;
 use proto::error_code::{CODE_HEADER, RETRY_HEADER};
 use proto::hearth::Rejection;
+use schema::text::Language;
 use serde_json::json;
 use std::collections::BTreeMap;
 use tonic::{Code, Status};
@@ -54,16 +56,21 @@ pub fn refuse_as(code: StatusCode, status: &Status) -> Response {
     (code, headers, Extension(coded.clone()), axum::Json(coded)).into_response()
 }
 
-/// The Open Inference Protocol defines the body of an error as its text alone.
-#[expect(clippy::unused_async, reason = "a middleware of axum")]
-pub async fn protocol_errors(uri: http::Uri, mut response: Response) -> Response {
-    match response.extensions_mut().remove::<CodedError>() {
-        Some(coded) if uri.path().starts_with("/v2") => {
-            response.headers_mut().remove(header::CONTENT_LENGTH);
-            response.map(|_| json!({ "error": coded.error }).to_string().into())
-        }
-        _ => response,
-    }
+/// Puts an error into the language that its request asks for. The Open Inference Protocol defines the body of an
+/// error as its text alone.
+pub async fn render_errors(request: Request, next: Next) -> Response {
+    let (language, is_protocol) =
+        (proto::language(request.headers()), request.uri().path().starts_with("/v2"));
+    let mut response = next.run(request).await;
+    let Some(coded) = response.extensions_mut().remove::<CodedError>() else { return response };
+    let coded = coded.in_language(language);
+    let body = match language {
+        _ if is_protocol => json!({ "error": coded.error }),
+        Language::English => return response,
+        _ => json!(coded),
+    };
+    response.headers_mut().remove(header::CONTENT_LENGTH);
+    response.map(|_| body.to_string().into())
 }
 
 /// A gRPC outcome as an HTTP one: the same words.
@@ -88,8 +95,8 @@ pub type Parameters = Query<BTreeMap<String, String>>;
 
 pub type Reply = Result<Response, Refused>;
 
-pub fn error_json(status: &Status) -> String {
-    let mut body = json!(CodedError::of(status));
+pub fn error_json(status: &Status, language: Language) -> String {
+    let mut body = json!(CodedError::of(status).in_language(language));
     body["code"] = format!("{:?}", status.code()).into();
     body.to_string()
 }

@@ -1,5 +1,6 @@
 //! Protobuf JSON as this API writes it: the protocol's field names, defaults included, and integers as numbers.
 
+use crate::limit_texts;
 use crate::message_head::HEAD_BYTES;
 use bytes::Bytes;
 use http::HeaderMap;
@@ -53,12 +54,12 @@ pub fn reserve_for(text: &[u8]) -> Result<Share, Status> {
     };
     let needed: u64 = text.iter().map(bytes_of).sum();
     reserve(needed).map_err(|shortage| match shortage {
-        Shortage::Busy => Status::unavailable("too many requests are being read: send it again in a second"),
-        Shortage::OverBudget { budget_bytes } => proto::error_code::over_size_limit(format!(
-            "this body would take about {} MiB of memory, and a call may take {} MiB: send it in parts",
-            needed >> 20,
-            budget_bytes >> 20
-        )),
+        Shortage::Busy => {
+            Status::unavailable("too many requests are being read: send it again in a second")
+        }
+        Shortage::OverBudget { budget_bytes } => proto::error_code::over_size_limit(
+            limit_texts::body_too_large(needed >> 20, budget_bytes >> 20),
+        ),
     })
 }
 

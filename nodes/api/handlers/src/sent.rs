@@ -3,8 +3,9 @@
 use authorization::Api;
 use authorization::api::carry_out;
 use authorization::caller::current;
+use schema::text::shared;
 use state::{Command, DeskStep, Reply};
-use tonic::Status;
+use tonic::{Code, Status};
 
 const ID_BYTES_MAX: usize = 64;
 const ACTOR_BYTES_MAX: usize = 128;
@@ -22,8 +23,8 @@ pub fn id(field: &str, text: &str) -> Result<String, Status> {
 /// A free text within its limit.
 pub fn text(field: &str, text: &str, bytes_max: usize) -> Result<String, Status> {
     if text.len() > bytes_max {
-        let why = format!("{field} may have {bytes_max} bytes, it has {}", text.len());
-        return Err(Status::invalid_argument(why));
+        let why = shared::text_too_long(field, bytes_max, text.len());
+        return Err(proto::status(Code::InvalidArgument, why));
     }
     Ok(text.trim().to_owned())
 }

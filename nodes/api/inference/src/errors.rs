@@ -18,7 +18,7 @@ pub(crate) fn from_serving(error: &ServingError) -> Status {
         ServingError::Refused(Refused::Expired) => {
             return Status::deadline_exceeded(error.to_string());
         }
-        ServingError::Refused(_) => ErrorCode::Overloaded,
+        ServingError::Refused(_) | ServingError::LogBehind => ErrorCode::Overloaded,
         ServingError::Failed(_) => ErrorCode::ModelFailed,
     };
     code.status(error.to_string())

@@ -19,6 +19,7 @@ pub mod open_inference;
 mod predict;
 mod protocol;
 mod readiness;
+mod request;
 mod score_events;
 mod scoring;
 pub mod served;
@@ -34,6 +35,7 @@ pub use models::{safety, watched};
 pub use predict::predictor;
 pub use protocol::scores::ScoresService;
 pub use protocol::{InferenceService, MlServerRepository, describe};
+pub use request::RequestTraces;
 pub use views::feast::{FeastService, get_online_features};
 pub use views::service::ViewsService;
 
@@ -44,6 +46,7 @@ pub struct Inference {
     pub serving: Arc<Serving>,
     pub change_log: ChangeLog,
     pub served: served::Served,
+    pub traces: RequestTraces,
 }
 
 authorization::extends_api!(Inference);

@@ -52,9 +52,10 @@ async fn open(
     let start = format!("{start}{suffix}");
     handlers::http::filtered_elsewhere(&permit).await?;
     let scores = pages.map_ok(|page| stream::iter(page).map(Ok)).try_flatten();
+    let language = permit.language();
     let events = permit.release_stream(scores.boxed()).map(move |score| match score {
         Ok(score) => score_event(&score, &suffix),
-        Err(status) => Event::default().event("error").data(error_json(&status)),
+        Err(status) => Event::default().event("error").data(error_json(&status, language)),
     });
     let events = stream::iter([Event::default().id(start)]).chain(events).map(Ok::<_, Infallible>);
     // The header keeps nginx from buffering the stream.

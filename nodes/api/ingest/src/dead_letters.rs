@@ -63,7 +63,7 @@ pub(crate) fn message(kept: &registers::KeptLetter) -> proto::hearth::DeadLetter
     proto::hearth::DeadLetter {
         door,
         source,
-        reason,
+        reason: reason.encode(),
         payload,
         bytes,
         times,

@@ -9,6 +9,7 @@
     )
 )]
 
+mod change_texts;
 mod context;
 pub mod dead_letters;
 pub mod events;
@@ -17,6 +18,7 @@ pub mod imports;
 mod redaction;
 pub mod senders;
 pub mod source_intake;
+mod source_texts;
 pub mod web;
 
 pub use context::IngestApi;

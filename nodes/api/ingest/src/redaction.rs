@@ -54,11 +54,12 @@ fn masked(letter: &DeadLetter, is_known: &dyn Fn(&str) -> bool) -> DeadLetter {
     };
     let (public, private) = without_positions_and_secrets(kept);
     // A reason may quote a value.
-    let reason = private
-        .iter()
-        .filter(|it| it.len() > 3)
-        .fold(letter.reason.clone(), |text, value| text.replace(value, "*"));
-    let (source, reason, mut payload) = (scrub(&letter.source), hide(&reason), hide(&public));
+    let mut reason = letter.reason.clone();
+    reason.edit(&mut |text| {
+        let quoted = private.iter().filter(|it| it.len() > 3);
+        *text = hide(&quoted.fold(text.clone(), |text, value| text.replace(value, "*")));
+    });
+    let (source, mut payload) = (scrub(&letter.source), hide(&public));
     if payload == plain {
         if source == letter.source && reason == letter.reason {
             return letter.clone();
@@ -69,7 +70,7 @@ fn masked(letter: &DeadLetter, is_known: &dyn Fn(&str) -> bool) -> DeadLetter {
         payload.push(' ');
     }
     // Made anew, because a masked number could be guessed from the hash of the original.
-    DeadLetter::cut_short(&letter.door, &source, &reason, (payload.as_bytes(), letter.bytes))
+    DeadLetter::cut_short(&letter.door, &source, reason, (payload.as_bytes(), letter.bytes))
 }
 
 /// Replaces the values of fields that hold a position or a credential, and returns them too.

@@ -9,7 +9,7 @@ use authorization::caller::within;
 use config::{DatabaseSource, FolderSource, KafkaSource};
 use futures::future::BoxFuture;
 use mqtt::{Figure, Sink};
-use proto::hearth::{ImportOptions, ImportReceipt};
+use proto::hearth::ImportOptions;
 use recognition::{SourceRow, SourceTable};
 use serde_json::{Value, json};
 use sources::{Destination, Error, Outcome, QueryRows};
@@ -80,7 +80,7 @@ impl Destination for SourceIntake {
         {
             return Err(format!("no feed {feed:?}: declare it with `hearth feed push FILE`").into());
         }
-        let reader = crate::senders::reader(&self.0, &source.name)?;
+        let reader = crate::senders::reader(&self.0, &source.name).map_err(|it| it.to_string())?;
         Ok(Box::new(Intake { api: Arc::clone(&self.0), protocol: "kafka", reader, feed, figure }))
     }
 }
@@ -106,7 +106,7 @@ impl SourceIntake {
             accepted: lists.iter().map(|list| list.rows.saturating_sub(list.rejected)).sum(),
             rejected: lists.iter().map(|list| list.rejected).sum(),
             lists: lists.iter().map(|list| (list.source.clone(), list.rejected)).collect(),
-            receipt: receipt_text(&imported.receipt, imported.notes),
+            receipt: receipt_text(&imported),
             rejected_workbook: imported.rejected_workbook,
         })
     }
@@ -156,7 +156,7 @@ fn feed_line(columns: &[String], row: &[Option<String>], default_time_us: i64) -
     line.to_string()
 }
 
-fn receipt_text(receipt: &ImportReceipt, notes: Vec<String>) -> String {
+fn receipt_text(imports::Imported { receipt, notes, .. }: &imports::Imported) -> String {
     let mut lines = vec![format!("import {}: {}", receipt.id, receipt.state)];
     for list in &receipt.lists {
         lines.push(format!(
@@ -176,6 +176,6 @@ fn receipt_text(receipt: &ImportReceipt, notes: Vec<String>) -> String {
             table.table, table.added, table.changed, table.removed
         ));
     }
-    lines.extend(notes);
+    lines.extend(notes.iter().map(|note| note.sentence().to_string()));
     lines.join("\n")
 }

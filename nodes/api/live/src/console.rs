@@ -65,12 +65,13 @@ pub async fn stream(
         status_due: Instant::now(),
         _slot: slot,
     };
+    let language = subscription.permit.language();
     let events = stream::try_unfold(subscription, |mut subscription| async move {
         let events = subscription.next().await?;
         Ok::<_, Status>(Some((stream::iter(events).map(Ok::<_, Status>), subscription)))
     });
-    let events = events.try_flatten().map(|event| {
-        let failure = |status| Event::default().event("error").data(error_json(&status));
+    let events = events.try_flatten().map(move |event| {
+        let failure = |status| Event::default().event("error").data(error_json(&status, language));
         Ok::<_, Infallible>(event.unwrap_or_else(failure))
     });
     // The header keeps nginx from buffering the stream.

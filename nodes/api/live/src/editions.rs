@@ -90,7 +90,9 @@ impl Delivery {
         let last = context.state().position.watermark;
         let Some(last_us) = last.and_then(|text| formats::cell::parse_time(&text, &zone)) else {
             // A new delivery starts with the next edition.
-            return context.record(position(now_us - now_us % 1_000_000), String::new()).await;
+            return context
+                .record(position(now_us - now_us % 1_000_000), schema::Text::default())
+                .await;
         };
         let (schedule, since_us) = self.schedule()?;
         let due_us = schedule.until(now_us, &zone).filter(|due| *due > last_us.max(since_us));
@@ -107,7 +109,7 @@ impl Delivery {
         }
         let refused = self.send(self.render_as_recipient(due_us).await?).await?;
         if refused.is_empty() {
-            return context.record(position(due_us), String::new()).await;
+            return context.record(position(due_us), schema::Text::default()).await;
         }
         let what = format!("the edition for {}", refused.join(", "));
         context.record_loss(position(due_us), refused.len() as u64, &what).await

@@ -323,9 +323,9 @@ impl Live for LiveTables {
 /// An operation that the table of rights does not declare is refused to everybody.
 fn authorize(caller: &Caller, operation: &str) -> Result<(), Error> {
     if !access::calls().any(|call| call == operation) {
-        return Err(Error::Denied(format!("no right is declared for {operation}")));
+        return Err(Error::denied(format!("no right is declared for {operation}")));
     }
-    caller.may_call(operation).map_err(|why| Error::Denied(why.to_string()))
+    caller.may_call(operation).map_err(Error::denied)
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 pub mod cluster;
 mod context;
+mod messages;
 pub mod monitoring;
 pub mod protection;
 pub mod scrape;

@@ -1,6 +1,7 @@
 //! Which dangers are covered. The answer to a change, `doctor` and the desk all take it from [`coverage`].
 
 use crate::OperationsApi;
+use crate::messages;
 use authorization::api::carry_out;
 use authorization::protection::{Reviewer, describe};
 use proto::hearth::{AcknowledgeUncoveredRequest, Finding, Protection, Uncovered};
@@ -9,7 +10,7 @@ use state::protection::{Cover, Coverage, Undo, note, rules_after, serving_after}
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const NOTE_EVERY: Duration = Duration::from_secs(1);
 const CHECK: &str = "protection";
@@ -94,10 +95,10 @@ pub(crate) async fn acknowledge(
     let dangers = BTreeSet::from_iter(dangers);
     let unknown = dangers.iter().find(|danger| missing.keys().all(|it| it.danger != **danger));
     if unknown.is_some() || dangers.is_empty() {
-        return Err(Status::failed_precondition(format!(
-            "\"{:.64}\" is not an uncovered danger: see `hearth protection list`",
-            unknown.map_or("", String::as_str)
-        )));
+        return Err(proto::status(
+            Code::FailedPrecondition,
+            messages::not_uncovered(format!("{:.64}", unknown.map_or("", String::as_str))),
+        ));
     }
     // A repeat keeps the first acknowledgement.
     let open = missing.into_iter().filter(|(it, by)| by.is_none() && dangers.contains(&it.danger));

@@ -20,6 +20,7 @@ pub fn text(api: &OperationsApi) -> String {
     api.replica.metrics().expose(&mut scrape);
     api.replica.machine().freshness().expose(&mut scrape);
     serving::expose(&api.inference.serving, &mut scrape);
+    api.inference.served.expose(&mut scrape);
     let caller = authorization::caller::current();
     let sees_scores =
         caller.class == schema::Class::Sensitive && caller.area == access::Area::Whole;

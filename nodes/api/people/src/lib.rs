@@ -12,6 +12,7 @@
 mod context;
 mod identities;
 mod json;
+mod messages;
 pub mod people;
 pub mod privacy;
 

@@ -1,6 +1,7 @@
 //! The error codes that programs can act on. Each is declared where its error arises, with its gRPC status and with
 //! whether to retry.
 
+use schema::Text;
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
@@ -8,6 +9,30 @@ use tonic::{Code, Status};
 pub const CODE_HEADER: &str = "hearth-error-code";
 /// The response header that says whether the same request can succeed later: `true` or `false`.
 pub const RETRY_HEADER: &str = "hearth-retry";
+
+/// The header in which an error's [`Text`] travels until the error leaves the node.
+pub const TEXT_HEADER: &str = "hearth-error-text-bin";
+/// Clients limit all headers of a response to 8 KiB, and the trailers of a stream still have this one.
+const TEXT_BYTES_MAX: usize = 3_072;
+
+/// An error that keeps the code and the fields of its message.
+pub fn status(code: Code, text: impl Into<Text>) -> Status {
+    let text = text.into();
+    let (mut status, encoded) = (Status::new(code, text.as_str()), text.encode());
+    if text.name().is_some() && encoded.len() <= TEXT_BYTES_MAX {
+        status
+            .metadata_mut()
+            .insert_bin(TEXT_HEADER, MetadataValue::from_bytes(encoded.as_bytes()));
+    }
+    status
+}
+
+/// What [`status`] was given, or else the error's sentence.
+pub fn text_of(status: &Status) -> Text {
+    let bytes = status.metadata().get_bin(TEXT_HEADER).and_then(|it| it.to_bytes().ok());
+    let encoded = bytes.and_then(|it| String::from_utf8(it.into()).ok());
+    encoded.map_or_else(|| status.message().into(), Text::decode)
+}
 
 macro_rules! error_codes {
     ($($variant:ident = $name:literal, $status:ident, retry: $retry:literal;)*) => {
@@ -70,15 +95,16 @@ impl ErrorCode {
     }
 
     /// An error with this code.
-    pub fn status(self, message: impl Into<String>) -> Status {
+    pub fn status(self, message: impl Into<Text>) -> Status {
         let (name, code, is_retryable) = self.declaration();
-        let mut metadata = MetadataMap::new();
+        let mut status = status(code, message);
+        let metadata = status.metadata_mut();
         metadata.insert(CODE_HEADER, MetadataValue::from_static(name));
         metadata.insert(RETRY_HEADER, retry_value(is_retryable));
         if code == Code::Unavailable && !is_retryable {
             metadata.insert(crate::FINAL, MetadataValue::from_static("true"));
         }
-        Status::with_metadata(code, message, metadata)
+        status
     }
 
     /// The declared code of an error, if it has one.
@@ -90,7 +116,7 @@ impl ErrorCode {
     /// Gives this code to an error that has this code's gRPC status and no code yet.
     pub fn by_default(self, status: Status) -> Status {
         if status.code() == self.declaration().1 && Self::of(&status).is_none() {
-            return self.status(status.message());
+            return self.status(text_of(&status));
         }
         status
     }
@@ -108,21 +134,21 @@ pub fn is_retryable(status: &Status) -> bool {
 }
 
 /// A message or a body is over its limit, which no retry changes.
-pub fn over_size_limit(message: impl Into<String>) -> Status {
-    let mut status = Status::resource_exhausted(message);
+pub fn over_size_limit(message: impl Into<Text>) -> Status {
+    let mut status = status(Code::ResourceExhausted, message);
     status.metadata_mut().insert(crate::FINAL, MetadataValue::from_static("true"));
     status
 }
 
 /// The same error, with a remark behind its message.
-pub fn with_remark(status: &Status, remark: &str) -> Status {
-    let (text, details) = (format!("{}; {remark}", status.message()), status.details().to_vec());
-    Status::with_details_and_metadata(
-        status.code(),
-        text,
-        details.into(),
-        status.metadata().clone(),
-    )
+pub fn with_remark(status: &Status, remark: impl Into<Text>) -> Status {
+    let text = self::status(status.code(), Text::join([text_of(status), remark.into()], "; "));
+    let mut headers = status.metadata().clone().into_headers();
+    headers.remove(TEXT_HEADER);
+    headers.extend(text.metadata().clone().into_headers());
+    let (details, metadata) =
+        (status.details().to_vec().into(), MetadataMap::from_headers(headers));
+    Status::with_details_and_metadata(status.code(), text.message(), details, metadata)
 }
 
 pub fn retry_value(is_retryable: bool) -> MetadataValue<tonic::metadata::Ascii> {

@@ -164,7 +164,7 @@ pub fn status(status: &StatusResponse) -> Value {
 }
 
 pub fn score(score: &ScoreResponse) -> Value {
-    json!({
+    let mut shown = json!({
         "entity": score.entity, "model": score.model, "version": score.version,
         "model_sha256": schema::hex::encode(&score.model_sha256), "score": score.score, "band": score.band,
         "contributions": score.contributions.iter().map(|each| json!({
@@ -175,8 +175,12 @@ pub fn score(score: &ScoreResponse) -> Value {
         "known_at_us": score.known_at_us, "readings": readings(&score.readings),
         "oldest_feature_us": score.oldest_feature_us, "missing_features": score.missing_features,
         "stale_features": score.stale_features, "departed": score.departed, "coverage": score.coverage,
-        "decision_id": score.decision_id, "hidden": score.hidden,
-    })
+        "decision_id": score.decision_id, "request_id": score.request_id, "hidden": score.hidden,
+    });
+    if !score.vector.is_empty() {
+        shown["vector"] = json!(score.vector);
+    }
+    shown
 }
 
 fn readings(all: &[FeatureReading]) -> Vec<Value> {
@@ -213,6 +217,7 @@ pub fn outcome(of: &ObservedOutcome) -> Value {
         "decision_id": of.decision_id, "entity": of.entity, "model": of.model, "version": of.version,
         "score": of.score, "scored_us": of.scored_us, "observed": of.observed,
         "observed_us": of.observed_us, "source": of.source, "seq": of.seq,
+        "request_id": of.request_id, "row_index": of.row_index,
         "hash": schema::hex::encode(&of.hash),
     })
 }

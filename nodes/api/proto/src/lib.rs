@@ -13,9 +13,10 @@ mod sent;
 mod unary;
 
 pub use actions::{WARNING_HEADER, check as check_fields, check_same_record, rename_unread_fields};
-pub use error_code::ErrorCode;
+pub use error_code::{ErrorCode, status, text_of};
 pub use generated::{calls, feast, feast_server, hearth, inference, sent_events};
-pub use permit::{Permit, Policy};
+pub use permit::{Permit, Policy, language};
+pub use schema::text::Language;
 pub use sent::SentEvents;
 pub use unary::on_warning;
 

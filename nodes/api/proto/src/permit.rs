@@ -3,9 +3,11 @@
 
 use crate::reflect::{Output, Value};
 use futures::stream::{self, BoxStream, Stream};
-use futures::{FutureExt as _, StreamExt as _};
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
+use schema::text::Language;
 use std::sync::Arc;
 use tonic::codegen::BoxFuture;
+use tonic::codegen::http::{HeaderMap, HeaderValue};
 use tonic::server::{
     ClientStreamingService, ServerStreamingService, StreamingService, UnaryService,
 };
@@ -23,13 +25,30 @@ pub trait Policy: std::fmt::Debug + Send + Sync {
 
 /// The request extension that shows that a call was admitted.
 #[derive(Clone, Debug)]
-pub enum Permit {
-    /// The server has no sign-in.
-    Open,
-    Under(Arc<dyn Policy>),
+pub struct Permit {
+    /// `None` where the server has no sign-in.
+    policy: Option<Arc<dyn Policy>>,
+    language: Language,
+}
+
+/// The language that a request asks for in the header `hearth-language`.
+pub fn language(headers: &HeaderMap) -> Language {
+    match headers.get("hearth-language").map(HeaderValue::as_bytes) {
+        Some([b'z', b'h'] | [b'z', b'h', b'-', ..]) => Language::Chinese,
+        Some([b'e', b'n'] | [b'e', b'n', b'-', ..]) => Language::ScreenEnglish,
+        _ => Language::English,
+    }
 }
 
 impl Permit {
+    pub fn new(policy: Option<Arc<dyn Policy>>, headers: &HeaderMap) -> Self {
+        Self { policy, language: language(headers) }
+    }
+
+    pub fn language(&self) -> Language {
+        self.language
+    }
+
     fn of(extensions: &Extensions) -> Result<Self, Status> {
         extensions
             .get()
@@ -37,7 +56,7 @@ impl Permit {
             .ok_or_else(|| Status::internal("this call has not passed access control"))
     }
 
-    /// Applies the policy to a message, which may be sent once this has succeeded.
+    /// Renders the texts of a message and applies the policy to it. It may be sent once this has succeeded.
     pub async fn release<M: Output>(&self, message: &mut M) -> Result<(), Status> {
         self.apply(M::NAME, message).await
     }
@@ -48,16 +67,21 @@ impl Permit {
     }
 
     async fn apply(&self, name: &'static str, value: &mut dyn Value) -> Result<(), Status> {
-        match self {
-            Self::Open => Ok(()),
-            Self::Under(policy) => policy.apply(name, value).await,
+        value.render(self.language);
+        match &self.policy {
+            None => Ok(()),
+            Some(policy) => policy.apply(name, value).await,
         }
     }
 
     /// The same for a stream, which ends with the first refusal.
     pub fn release_stream<M: Output>(self, messages: Outputs<M>) -> Outputs<M> {
-        if matches!(self, Self::Open) {
-            return messages;
+        if self.policy.is_none() {
+            let render = move |mut message: M| {
+                message.render(self.language);
+                message
+            };
+            return messages.map_ok(render).boxed();
         }
         let batches =
             stream::unfold((messages.fuse(), self), |(mut messages, permit)| async move {

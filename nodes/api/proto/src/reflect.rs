@@ -1,5 +1,7 @@
 //! Access to the fields of response messages by name. The build script implements it for every response.
 
+use schema::Text;
+use schema::text::Language;
 use std::collections::HashMap;
 
 /// A message or one of its fields.
@@ -10,6 +12,9 @@ pub trait Value: Send {
     fn view(&mut self) -> View<'_> {
         View::Other
     }
+
+    /// Puts an encoded [`Text`] into a language. A message does so with its `localized` fields and its messages.
+    fn render(&mut self, _language: Language) {}
 }
 
 pub type Fields<'a> = Vec<(&'static str, &'a mut dyn Value)>;
@@ -49,6 +54,12 @@ impl<M: Output> Value for Vec<M> {
     fn view(&mut self) -> View<'_> {
         View::Messages(self)
     }
+
+    fn render(&mut self, language: Language) {
+        for message in self {
+            message.render(language);
+        }
+    }
 }
 
 impl<T: Value> Value for Option<T> {
@@ -58,6 +69,12 @@ impl<T: Value> Value for Option<T> {
 
     fn view(&mut self) -> View<'_> {
         self.as_mut().map_or(View::Other, Value::view)
+    }
+
+    fn render(&mut self, language: Language) {
+        if let Some(value) = self {
+            value.render(language);
+        }
     }
 }
 
@@ -73,8 +90,22 @@ impl<V: Send, S: Default + Send> Value for HashMap<String, V, S> {
     }
 }
 
+impl Value for String {
+    fn clear(&mut self) {
+        *self = Self::new();
+    }
+
+    fn view(&mut self) -> View<'_> {
+        View::Text(self)
+    }
+
+    fn render(&mut self, language: Language) {
+        *self = Text::decode(std::mem::take(self)).render(language);
+    }
+}
+
 macro_rules! value {
-    ($($type:ty $(=> |$this:ident| $view:expr)?),*) => {$(
+    ($($type:ty $(=> |$this:ident| $view:expr $(; |$language:ident| $render:block)?)?),*) => {$(
         impl Value for $type {
             fn clear(&mut self) {
                 *self = <Self as Default>::default();
@@ -82,26 +113,47 @@ macro_rules! value {
             $(fn view(&mut self) -> View<'_> {
                 let $this = self;
                 $view
-            })?
+            }
+            $(fn render(&mut self, $language: Language) {
+                let $this = self;
+                $render
+            })?)?
         }
     )*};
 }
 
 value!(
-    bool, u32, Vec<u8>, Vec<u32>, Vec<u64>, Vec<f64>,
+    bool, u32, Vec<u8>, Vec<u32>, Vec<u64>, Vec<f32>, Vec<f64>,
     i64 => |it| View::Integer(*it),
     u64 => |it| View::Integer(*it as i64),
-    String => |it| View::Text(it),
-    Vec<String> => |it| View::Texts(it)
+    Vec<String> => |it| View::Texts(it); |language| { for text in it { text.render(language); } }
 );
 
 macro_rules! output {
-    ($type:ty, $name:literal $(, $label:literal $field:ident)*) => {
+    ($type:ty, $name:literal $(, $label:literal $field:ident)*; $($rendered:ident)*) => {
         impl Output for $type {
             const NAME: &'static str = $name;
         }
-        value!($type => |_it| View::Message($name, vec![$(($label, &mut _it.$field as &mut dyn Value)),*]));
+        value!($type => |_it| View::Message($name, vec![$(($label, &mut _it.$field as &mut dyn Value)),*]);
+            |_language| { $(Value::render(&mut _it.$rendered, _language);)* });
     };
 }
 
 include!(concat!(env!("OUT_DIR"), "/outputs.rs"));
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::hearth::{Alert, Transition};
+
+    #[test]
+    fn only_a_localized_field_is_read_as_a_message() {
+        let encoded = schema::text::shared::doubtful("x").encode();
+        let line =
+            Transition { actor: encoded.clone(), reason: encoded.clone(), ..Transition::default() };
+        let mut alert = Alert { history: vec![line], ..Alert::default() };
+        alert.render(Language::Chinese);
+        assert_eq!(alert.history[0].reason, "存疑：x");
+        assert_eq!(alert.history[0].actor, encoded);
+    }
+}

@@ -16,6 +16,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use tonic::Status;
 use warehouse::Error;
+use warehouse::city::names_kept_table;
 
 const TEXT: &str = r#""VARCHAR""#;
 const TEXTS: &str = r#"["VARCHAR"]"#;
@@ -62,7 +63,9 @@ async fn usable<'a>(
     let sight = sight_of(api, &caller);
     let reads_all = sight.is_all() && sight.closed_tables.is_empty();
     for entry in library.entries(api) {
-        if !(search.matches(&entry) && is_of_family(&entry, &request.family)) {
+        if !(search.matches(&entry) && is_of_family(&entry, &request.family))
+            || is_left_to_districts(api, &entry.id)
+        {
             continue;
         }
         tokio::task::yield_now().await;
@@ -87,6 +90,12 @@ async fn usable<'a>(
         }
     }
     Ok(usable)
+}
+
+/// A city cannot run a shipped report over a table that districts do not publish.
+fn is_left_to_districts(api: &Api, id: &str) -> bool {
+    api.replica.warehouse().city().is_some()
+        && reports::catalogue().iter().any(|it| it.id == id && names_kept_table(&it.sql))
 }
 
 pub(super) async fn reports(

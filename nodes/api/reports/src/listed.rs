@@ -2,15 +2,16 @@
 
 use crate::catalogue::{LISTS, sql_name};
 use crate::library::Library;
-use crate::names::{PLANNING, find, kept, may_query};
+use crate::measure_tables;
+use crate::names::{PLANNING, find, kept, may_query, record_tables};
 use authorization::Api;
-use reports::{Column, Format};
+use reports::{Column, Format, semantic};
 use saved::Kind;
 use schema::table::ColumnType;
 use std::collections::BTreeMap;
-use warehouse::{Listed, ListedColumns, Probe, with_arguments};
+use warehouse::{Listed, ListedColumns, METRICS, Probe, with_arguments};
 
-fn remark(zh: &str, en: &str) -> String {
+pub(super) fn remark(zh: &str, en: &str) -> String {
     format!("{zh} · {en}")
 }
 
@@ -19,11 +20,23 @@ fn unit(is_amount: bool) -> &'static str {
     if is_amount { ", 0.01 CNY" } else { "" }
 }
 
+pub(super) fn column_remark(column: &semantic::Column) -> String {
+    remark(&column.title.zh, &column.title.en) + unit(column.format == "yuan")
+}
+
+pub(super) fn declared_type(column: &semantic::Column) -> ColumnType {
+    let kinds = [ColumnType::Int, ColumnType::Real, ColumnType::Date, ColumnType::Bool];
+    let kind = kinds.into_iter().find(|kind| warehouse::sql_type(*kind) == column.sql_type);
+    kind.unwrap_or(ColumnType::Text)
+}
+
 /// Like the tables of `civil`, reports are listed whatever the caller's class.
 pub(super) fn tables(api: &Api) -> Vec<Listed> {
     let (Ok(()), Ok(library)) = (may_query(), Library::of(api)) else { return Vec::new() };
     let plain = kept(api).into_iter().map(|(name, _)| name).chain(LISTS.map(sql_name));
-    let mut all: BTreeMap<String, String> = plain.map(|name| (name, String::new())).collect();
+    let plain = plain.chain(record_tables(api).into_keys());
+    let mut all: BTreeMap<String, String> = measure_tables::names(&library).collect();
+    all.extend(plain.map(|name| (name, String::new())));
     all.extend(
         library
             .entries(api)
@@ -39,11 +52,21 @@ pub(super) fn tables(api: &Api) -> Vec<Listed> {
 
 pub(super) fn columns(api: &Api, name: &str) -> Option<ListedColumns> {
     let undeclared = |sql| ListedColumns { declared: Vec::new(), probe: Probe::Saved(sql) };
-    if let Some(view) = find(api, name).filter(|saved| saved.pushed.kind == Kind::View) {
-        return Some(undeclared(format!(
-            "FROM (\n{}\n)",
-            with_arguments(&view.pushed.text, None).ok()?
-        )));
+    if let Some(view) = find(api, name).filter(|saved| saved.pushed.kind.is_view()) {
+        let is_kept = view.pushed.kind == Kind::MaterializedView;
+        let age = if is_kept { ", NULL::TIMESTAMP AS computed_at" } else { "" };
+        let sql = with_arguments(&view.pushed.text, None).ok()?;
+        return Some(undeclared(format!("SELECT *{age} FROM (\n{sql}\n)")));
+    }
+    if let Some(sql) = record_tables(api).remove(name) {
+        return Some(undeclared(sql));
+    }
+    let library = Library::of(api).ok()?;
+    if let Some((METRICS, family)) = name.split_once('.')
+        && let Some(columns) = measure_tables::columns(api, &library, family)
+    {
+        let declared = columns.into_iter().map(|it| (it.name, it.kind, it.remark));
+        return Some(ListedColumns { declared: declared.collect(), probe: Probe::Declared });
     }
     let id = match name.split_once('.')? {
         (PLANNING, list) if LISTS.contains(&list) => {
@@ -52,17 +75,9 @@ pub(super) fn columns(api: &Api, name: &str) -> Option<ListedColumns> {
         (PLANNING, table) => table.replace('_', "-"),
         _ => name.to_owned(),
     };
-    let library = Library::of(api).ok()?;
     if let Some(columns) = library.metrics().columns(&id) {
-        let declared = columns.into_iter().map(|it| {
-            let kinds = [ColumnType::Int, ColumnType::Real, ColumnType::Date, ColumnType::Bool];
-            let kind = kinds.into_iter().find(|kind| warehouse::sql_type(*kind) == it.sql_type);
-            (
-                it.name,
-                kind.unwrap_or(ColumnType::Text),
-                remark(&it.title.zh, &it.title.en) + unit(it.format == "yuan"),
-            )
-        });
+        let declared =
+            columns.iter().map(|it| (it.name.clone(), declared_type(it), column_remark(it)));
         return Some(ListedColumns { declared: declared.collect(), probe: Probe::Declared });
     }
     let named = library.report(api, &id).ok()?;

@@ -7,6 +7,7 @@ use crate::rendering::{Given, bind, run, settle_region, sight_of};
 use crate::report_access::{includes_restricted, plan};
 use crate::report_checks::Checks;
 use crate::values::answer_sql;
+use crate::{materialized, measure_tables};
 use access::Right;
 use authorization::Api;
 use authorization::api::carry_out;
@@ -15,15 +16,15 @@ use raft::ReadLevel;
 use replica::reading::reach_level;
 use reports::{Audience, Language, Report, Warning};
 use saved::{By, Kind, Push, Saved, SavedStep};
-use schema::Class;
+use schema::{Class, record};
 use state::Command;
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
 use tonic::{Code, Status};
 use warehouse::{
-    Argument, Change, Definition, Error, IfThere, METRICS, Names, as_analysis, for_columns,
-    with_arguments, write_out,
+    Argument, Change, Constant, Definition, Error, IfThere, METRICS, MeasureColumn, Names,
+    as_analysis, for_columns, with_arguments, write_out,
 };
 
 pub(super) const PLANNING: &str = "planning";
@@ -36,7 +37,7 @@ tokio::task_local! {
 }
 
 pub(super) fn may_query() -> Result<(), Error> {
-    current().may(Right::SeeFigures).map_err(|why| Error::Denied(why.to_string()))
+    current().may(Right::SeeFigures).map_err(Error::denied)
 }
 
 pub(super) fn by() -> By {
@@ -52,6 +53,16 @@ pub(super) fn find(api: &Api, name: &str) -> Option<Arc<Saved>> {
 pub(super) fn kept(api: &Api) -> Vec<(String, Arc<Saved>)> {
     let (state, by) = (api.replica.machine().read(), by());
     state.saved().seen_by(&by).map(|(name, saved)| (name.to_owned(), Arc::clone(saved))).collect()
+}
+
+/// The query of each kind of records, by its name in SQL.
+pub(super) fn record_tables(api: &Api) -> BTreeMap<String, String> {
+    let kinds = api.replica.machine().read().features().kinds().clone();
+    let table = |name: &str| {
+        let fields = kinds.fields(kinds.find(name)?)?;
+        Some((format!("{}.{name}", record::SCHEMA), record::table_sql(name, fields)))
+    };
+    kinds.declared().iter().filter_map(|it| table(&it.name)).collect()
 }
 
 /// A report that somebody keeps is called as it is kept, whatever its definition says.
@@ -73,7 +84,7 @@ fn marked(api: &Api, name: &str, sql: String) -> String {
 
 /// Tells an engine that a query is in DuckDB's dialect. A saved view is free SQL, and so in the engine's.
 fn in_dialect(api: &Api, name: &str, sql: String) -> String {
-    let is_view = || find(api, name).is_some_and(|saved| saved.pushed.kind == Kind::View);
+    let is_view = || find(api, name).is_some_and(|saved| saved.pushed.kind.is_view());
     if api.replica.warehouse().has_engine() && !is_view() {
         format!("{} {sql}", warehouse::engine::DUCKDB_MARK)
     } else {
@@ -89,17 +100,28 @@ async fn report<'a>(api: &Api, library: &'a Library, name: String) -> Result<Nam
     })
 }
 
+fn takes_no_arguments(name: &str) -> Error {
+    refused(format!("{name} takes no arguments: filter it with WHERE"))
+}
+
 async fn expand(
     api: &Api,
     name: &str,
     arguments: &[Argument],
     at_us: Option<i64>,
 ) -> Result<String, Error> {
-    if let Some(view) = find(api, name).filter(|saved| saved.pushed.kind == Kind::View) {
+    if let Some(view) = find(api, name).filter(|saved| saved.pushed.kind.is_view()) {
         // An expression that is not constant would refer to the view's own columns.
         given(api, arguments, None).await?;
         let sql = with_arguments(&view.pushed.text, Some(arguments));
-        return Ok(marked(api, name, sql.map_err(|why| refused(format!("{name}: {why}")))?));
+        let sql = marked(api, name, sql.map_err(|why| refused(format!("{name}: {why}")))?);
+        let is_kept = view.pushed.kind == Kind::MaterializedView;
+        return if is_kept { materialized::query(api, &sql, at_us).await } else { Ok(sql) };
+    }
+    if name.starts_with(record::SCHEMA)
+        && let Some(sql) = record_tables(api).remove(name)
+    {
+        return arguments.is_empty().then_some(sql).ok_or_else(|| takes_no_arguments(name));
     }
     let library = Library::of(api)?;
     let report = |name| report(api, &library, name);
@@ -136,15 +158,15 @@ async fn expand(
         let mark = if lacks_past { warehouse::REGIONAL_PAST_MARK } else { "" };
         return Ok(format!("{mark}{units}{}", answer_sql(&ran.shown(&named.report)?)));
     }
-    let sql = marked(api, name, units.clone() + &inlined(api, &named.report, given, at_us).await?);
+    let sql = marked(api, name, units + &inlined(api, &named.report, given, at_us).await?);
     if named.is_generated && !named.report.is_custom && at_us.is_none() {
-        return Ok(cached(api, &sql).await?.map_or(sql, |rows| format!("{units}{rows}")));
+        return Ok(cached(api, &sql).await?.map_or(sql, |rows| rows.sql));
     }
     Ok(sql)
 }
 
-/// The rows of generated SQL as constants, from the cache of results for callers with the same sight.
-async fn cached(api: &Api, sql: &str) -> Result<Option<String>, Error> {
+/// The rows of a query as constants, from the cache of results for callers with the same sight.
+pub(super) async fn cached(api: &Api, sql: &str) -> Result<Option<Constant>, Error> {
     let (caller, today) = (current(), api.zone().day(replica::clock::now_us()));
     let reader = api.replica.warehouse().analytics().seen_by(&sight_of(api, &caller));
     let sql = write_out(sql, &SavedNames(api), "").await?;
@@ -197,7 +219,7 @@ impl<A: Deref<Target = Api> + Send + Sync> Names for SavedNames<A> {
         may_query()?;
         if let Some(list) = word.filter(|word| LISTS.contains(word)) {
             if !arguments?.is_empty() {
-                return Err(refused(format!("{name} takes no arguments: filter it with WHERE")));
+                return Err(takes_no_arguments(name));
             }
             return Ok(Some(in_dialect(&self.0, name, list_sql(&self.0, list).await?)));
         }
@@ -209,6 +231,11 @@ impl<A: Deref<Target = Api> + Send + Sync> Names for SavedNames<A> {
         }
         let sql = NESTED.scope(nested, Box::pin(expand(&self.0, name, &arguments?, at_us))).await?;
         Ok(Some(in_dialect(&self.0, name, sql)))
+    }
+
+    fn measure_table(&self, family: &str) -> Result<Option<Vec<MeasureColumn>>, Error> {
+        may_query()?;
+        Ok(measure_tables::columns(&self.0, &*Library::of(&self.0)?, family))
     }
 
     fn listed(&self) -> Vec<warehouse::Listed> {
@@ -247,6 +274,13 @@ impl<A: Deref<Target = Api> + Send + Sync> Names for SavedNames<A> {
                 push: for_columns(tried(&self.0, wanted)).await?,
             },
         };
+        if let SavedStep::Push { name, .. } | SavedStep::Rename { to: name, .. } = &step
+            && measure_tables::is_reserved(&self.0, name)
+        {
+            return Err(refused(format!(
+                "{METRICS} holds the tables of measures: use another schema"
+            )));
+        }
         let command = Command::StepSaved { step: Box::new(step), by: by() };
         carry_out(&self.0, &command).await.map(drop).map_err(|status| said(&status))
     }
@@ -255,7 +289,14 @@ impl<A: Deref<Target = Api> + Send + Sync> Names for SavedNames<A> {
 /// What is pushed. Of a report it is found out here whether it can be asked, and as of a moment where it has a schedule.
 async fn tried(api: &Api, wanted: &Definition) -> Result<Push, Error> {
     let schedule = wanted.schedule.as_deref().map(str::parse).transpose().map_err(refused)?;
-    let kind = if wanted.is_report { Kind::Report } else { Kind::View };
+    let kind = if wanted.is_materialized {
+        materialized::check(api, &wanted.name, &wanted.text).await?;
+        Kind::MaterializedView
+    } else if wanted.is_report {
+        Kind::Report
+    } else {
+        Kind::View
+    };
     if wanted.is_report {
         let report = parsed(&wanted.name, &wanted.text).map_err(refused)?;
         check_own_rights(&report)?;
@@ -294,7 +335,8 @@ pub(super) fn check_own_rights(report: &Report) -> Result<(), Error> {
 
 fn unknown(api: &Api, library: &Library, name: &str) -> Error {
     let reports = library.entries(api).into_iter().map(|entry| sql_name(&entry.id));
-    let known: Vec<String> = reports.chain(kept(api).into_iter().map(|(name, _)| name)).collect();
+    let tables = reports.chain(measure_tables::names(library).map(|(name, _)| name));
+    let known: Vec<String> = tables.chain(kept(api).into_iter().map(|(name, _)| name)).collect();
     let near = warehouse::nearest(name, known.iter().map(String::as_str));
     let hint = near.map_or_else(
         || format!("{PLANNING}.catalogue lists the analyses"),

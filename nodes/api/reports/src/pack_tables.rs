@@ -76,10 +76,8 @@ impl Table {
 
 /// The declarations after installing a file, and the changes that lead there.
 pub(super) fn plan(api: &Api, before: &Site, text: &str) -> Result<(Site, Vec<Change>), Status> {
-    let tables: Tables = toml::from_str(text).map_err(|error| {
-        let head = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-        Status::invalid_argument(format!("line {}: {}", head.split('\n').count(), error.message()))
-    })?;
+    let tables: Tables = schema::text::from_toml(text)
+        .map_err(|why| proto::status(tonic::Code::InvalidArgument, why))?;
     let (mut site, mut changes) = (before.clone(), Vec::new());
     for mut request in tables.table.into_iter().flat_map(Table::requests) {
         let name = request.name.clone();

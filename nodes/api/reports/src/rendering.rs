@@ -2,6 +2,7 @@
 
 use crate::city;
 use crate::library::Named;
+use crate::messages;
 use crate::names::SavedNames;
 use crate::report_access::{Plan, plan, within_published};
 use crate::report_checks::Checks;
@@ -14,7 +15,7 @@ use reports::query::{known_at, to_answer, to_cell};
 use reports::{Answer, Audience, Binding, Language, ROWS_MAX, Report, Value};
 use schema::table::Cell;
 use std::collections::{BTreeMap, BTreeSet};
-use tonic::Status;
+use tonic::{Code, Status};
 use warehouse::city::{DIALECT_KEY, Freshness};
 use warehouse::engine::Written;
 use warehouse::{Checked, Reader, Sight, Subqueries, Touched, wants_rows};
@@ -25,7 +26,9 @@ pub(crate) type Given = BTreeMap<String, String>;
 pub(crate) fn refuse(error: &reports::Error) -> Status {
     let said = error.to_string();
     match error {
-        reports::Error::UnknownReport { .. } => Status::not_found(said),
+        reports::Error::UnknownReport { asked, hint } => {
+            proto::status(Code::NotFound, messages::report_unknown(asked, hint))
+        }
         error if error.is_callers() => Status::invalid_argument(said),
         _ => Status::internal(said),
     }
@@ -36,7 +39,7 @@ pub(super) fn take_language(given: &mut Given) -> Result<Language, Status> {
 }
 
 pub fn parse_language(text: &str) -> Result<Language, Status> {
-    text.parse().map_err(|error| refuse(&reports::Error::Metrics(error)))
+    text.parse().map_err(|why: schema::Text| proto::status(Code::InvalidArgument, why))
 }
 
 /// A report that the caller may run with these parameters.
@@ -199,9 +202,7 @@ pub(super) async fn fetch(
     let answer = to_answer(&fetched.schema, &fetched.batches, fetched.log_index, now_us)
         .map_err(|error| Status::internal(error.to_string()))?;
     if answer.rows.len() > ROWS_MAX {
-        return Err(Status::invalid_argument(format!(
-            "the answer has too many rows, a report may have {ROWS_MAX}: narrow its parameters"
-        )));
+        return Err(proto::status(Code::InvalidArgument, messages::report_too_long(ROWS_MAX)));
     }
     let dialect = fetched.schema.metadata().get(DIALECT_KEY).cloned();
     Ok((Statement { checked: fetched.statement, dialect }, answer))
@@ -275,9 +276,8 @@ fn within_area(caller: &Caller, given: &mut BTreeMap<String, String>) -> Result<
             Ok(())
         }
         _ => {
-            let said =
-                format!("you see {}: ask for one of these by the parameter region", caller.area);
-            Err(Status::permission_denied(said))
+            let said = messages::report_needs_region(caller.area.to_string());
+            Err(proto::status(Code::PermissionDenied, said))
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Decides how a report runs for a caller, from the columns that its SQL needs. Rendering and listing both ask here.
 
 use crate::library::Named;
+use crate::messages;
 use crate::names::SavedNames;
 use crate::rendering::sight_of;
 use access::{Caller, Right};
@@ -52,7 +53,7 @@ pub(super) async fn check_use(
 }
 
 pub async fn plan(api: &Api, caller: &Caller, named: &Named<'_>) -> Result<Plan, Error> {
-    caller.may(Right::SeeFigures).map_err(|why| Error::Denied(why.to_string()))?;
+    caller.may(Right::SeeFigures).map_err(Error::denied)?;
     let mut sight = Sight { free_sql: true, ..sight_of(api, caller) };
     sight.hides_restricted &= !includes_restricted(&named.report);
     match named.authors.iter().min_by_key(|author| sql_class(api, caller, author)) {
@@ -108,9 +109,9 @@ async fn shipped(
 ) -> Result<Plan, Error> {
     let report = &*named.report;
     if caller.area.prefixes().is_some() && report.parameter("region").is_none() {
-        return Err(Error::Denied(format!(
-            "{} is about the whole district, and you see {}",
-            report.id, caller.area
+        return Err(Error::denied(messages::report_district_wide(
+            &report.id,
+            caller.area.to_string(),
         )));
     }
     let needs = lineage(api, report, Audience::All, caller.class).await?;
@@ -142,7 +143,7 @@ async fn custom(
 ) -> Result<Plan, Error> {
     let ceiling = if caller.free_sql { Some(caller.class) } else { sql_class(api, caller, author) };
     let ceiling = ceiling.ok_or_else(|| {
-        Error::Denied(format!(
+        Error::denied(format!(
             "{} runs with the rights of its author {author}, who has no free_sql for {}",
             report.id, caller.area
         ))
@@ -159,7 +160,7 @@ async fn custom(
         return Err(if class == caller.class {
             needs.all().refusal(id, class)
         } else {
-            Error::Denied(format!("{id} needs {names}, above the class of its author {author}"))
+            Error::denied(format!("{id} needs {names}, above the class of its author {author}"))
         });
     }
     let sight = Sight { class, ..sight };
@@ -175,7 +176,7 @@ fn figures(caller: &Caller, report: &Report, sight: Sight, needs: &Lineage) -> R
     let audience = Audience::Figures(Fewest::default());
     match report.check_audience(audience) {
         Ok(()) => Ok(Plan { audience, sight, withheld: Vec::new() }),
-        Err(why) if needs.all().is_empty() => Err(Error::Denied(why.to_string())),
+        Err(why) if needs.all().is_empty() => Err(Error::denied(why.to_string())),
         Err(_) => Err(needs.all().refusal(&report.id, caller.class)),
     }
 }

@@ -2,6 +2,8 @@
 
 use crate::rendering::sight_of;
 use access::Right;
+use arrow::array::{AsArray as _, RecordBatch};
+use arrow::datatypes::{Float64Type, Int64Type};
 use authorization::Api;
 use authorization::caller::current;
 use handlers::backtest::{self, Candidates};
@@ -54,7 +56,7 @@ pub async fn run(api: &Api, request: &str) -> Result<Vec<(u32, String)>, Error> 
     let sees_readings = caller.class == Class::Sensitive;
     if !sees_readings && (caller.class < Class::Personal || caller.may(Right::SetDuty).is_err()) {
         let said = "trying rules needs sensor_event.value (class sensitive), or the right set_duty and the class personal";
-        return Err(Error::Denied(said.to_owned()));
+        return Err(Error::denied(said.to_owned()));
     }
     let sight = Sight { regions: sight_of(api, &caller).regions, ..Sight::all() };
     let reader = api.replica.warehouse().reader().seen_by(&sight);
@@ -141,19 +143,16 @@ impl Trials {
         let slices =
             backtest::slices(reader, from_us.max(0)..to_us.max(0), EVENTS_AT_ONCE, times).await?;
         let load = |slice| async move {
-            let columns = "log_index, epoch_us(recv_ts), epoch_us(ts), value, boot_id, source, event_id, device_id, kind";
-            rows(
-                reader,
-                &format!(
-                    "SELECT {columns} {} ORDER BY log_index, seq, ts, event_id",
-                    within(&slice)
-                ),
-            )
-            .await
+            let sql = format!(
+                "SELECT epoch_us(recv_ts), epoch_us(ts), coalesce(boot_id, 0)::BIGINT, coalesce(value, 0)::DOUBLE, \
+                 source, event_id, device_id, kind {} ORDER BY log_index, seq, ts, event_id",
+                within(&slice)
+            );
+            Ok(reader.query(&sql, Vec::new()).await?.collect().await?)
         };
-        let feed = |trial: &mut Trial, rows: &Vec<Vec<Value>>, end_us| {
-            for row in rows {
-                trial.see(&event(row), whole(&row[1]));
+        let feed = |trial: &mut Trial, batches: &Vec<RecordBatch>, end_us| {
+            for batch in batches {
+                see_events(trial, batch);
             }
             trial.wait_until(end_us);
         };
@@ -165,23 +164,21 @@ async fn rows(reader: &Reader, sql: &str) -> Result<Vec<Vec<Value>>, tonic::Stat
     Ok(ask_of(reader, sql, Vec::new(), 0).await?.rows)
 }
 
-fn event(row: &[Value]) -> Event {
-    let text =
-        |at: usize| if let Value::Text(text) = &row[at] { text.clone() } else { String::new() };
-    Event {
-        event_time_us: whole(&row[2]),
-        value: if let Value::Real(value) = row[3] { value } else { 0.0 },
-        boot_id: whole(&row[4]) as u32,
-        source: text(5),
-        event_id: text(6),
-        device_id: text(7),
-        kind: text(8),
-        ..Event::default()
+fn see_events(trial: &mut Trial, batch: &RecordBatch) {
+    let [received, times, boots] = [0, 1, 2].map(|at| batch.column(at).as_primitive::<Int64Type>());
+    let values = batch.column(3).as_primitive::<Float64Type>();
+    let [sources, ids, devices, kinds] = [4, 5, 6, 7].map(|at| batch.column(at).as_string::<i32>());
+    let mut event = Event::default();
+    for row in 0..batch.num_rows() {
+        event.event_time_us = times.value(row);
+        event.boot_id = boots.value(row) as u32;
+        event.value = values.value(row);
+        sources.value(row).clone_into(&mut event.source);
+        ids.value(row).clone_into(&mut event.event_id);
+        devices.value(row).clone_into(&mut event.device_id);
+        kinds.value(row).clone_into(&mut event.kind);
+        trial.see(&event, received.value(row));
     }
-}
-
-fn whole(value: &Value) -> i64 {
-    if let Value::Int(value) = value { *value } else { 0 }
 }
 
 fn invalid(why: impl std::fmt::Display) -> Error {

@@ -69,6 +69,7 @@ impl Doors {
             serving: Arc::clone(&serving),
             change_log: config.change_log,
             served: served::Served::default(),
+            traces: inference::RequestTraces::default(),
         });
         let (dead_letters, waiting) = DeadLetterQueue::new();
         let notifier = Arc::new(Notifier::new(Arc::clone(replica), channels, hold));

@@ -63,7 +63,7 @@ pub(crate) fn start(
         )
         .route_layer(from_fn_with_state(Arc::clone(&doors.accounts), middleware::admitted))
         .fallback(async || refuse(&Status::not_found("no such route: see /v1/openapi.json")))
-        .layer(axum::middleware::map_response(handlers::http::protocol_errors))
+        .layer(from_fn(handlers::http::render_errors))
         .layer(Extension(gateway))
         .layer(Extension(Arc::clone(&doors.capacity)))
         .layer(from_fn(gateway::gzip::compress))

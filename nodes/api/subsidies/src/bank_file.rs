@@ -1,20 +1,25 @@
 //! From the approval to the bank's file. This node reads the vault and writes the file; the log gets its hash.
 
 use crate::batch_review::{Review, find};
-use crate::payouts::{batch_message, catch_up, form, message, take};
-use crate::{Parts, SubsidiesApi, batch_review, files, listed_months, seen_accounts};
+use crate::messages;
+use crate::payouts::{batch_message, form, message, take};
+use crate::{
+    Parts, SubsidiesApi, batch_review, batch_warnings, files, listed_months, seen_accounts,
+};
 use access::Right;
+use authorization::reading::catch_up;
 use authorization::status::from_refusal;
 use payouts::{Batch, BatchState, FileFormat, FileRow, Layout, PayoutStep, Reviewed, SealedFile};
 use prost::Message as _;
+use proto::error_code::with_remark;
 use proto::hearth::{BatchReview, FilePart, StepPayoutRequest, StepPayoutResponse};
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
-use schema::StoredFile;
 use schema::identity::Identity;
+use schema::{StoredFile, Text};
 use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use tokio::task::block_in_place;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Bytes of a file in one message.
 const PART_BYTES: usize = 256 << 10;
@@ -22,18 +27,14 @@ const LAYOUT_BYTES_MAX: usize = 32 << 10;
 /// How often a step is prepared for a batch that changes meanwhile.
 const ATTEMPTS: usize = 3;
 const LINES_NAMED: usize = 10;
-/// Why a line cannot be paid, and what to do about it.
-const ERASED: [&str; 2] = [
-    "the payee is erased or forgotten, and has no bank account",
-    "the money stays owed: name a payee with `hearth payout payee`, or stop the grant",
-];
-const CLOSED: [&str; 2] = [
-    "the bank has reported the account closed",
-    "the money stays owed: enter another with `hearth person set --bank-account`",
-];
 
 /// A test of a payee's key and identity.
-type PayeeTest<'a> = &'a (dyn Fn(&str, &Identity) -> bool + Sync);
+struct Unpayable<'a> {
+    /// Is given the payee's key and identity.
+    applies: &'a (dyn Fn(&str, &Identity) -> bool + Sync),
+    reason: Text,
+    advice: Text,
+}
 
 fn layout(text: &str) -> Result<Layout, Status> {
     if text.len() > LAYOUT_BYTES_MAX {
@@ -53,7 +54,14 @@ fn unchanged(batch: &Batch) -> StepPayoutResponse {
 fn not_approved(batch: &Batch) -> Status {
     let advice =
         if batch.is_open() { "approve it first" } else { "it cannot be sealed in this form" };
-    Status::failed_precondition(format!("batch {} is {}: {advice}", batch.id, batch.state.as_str()))
+    proto::status(
+        Code::FailedPrecondition,
+        messages::batch_not_sealable(
+            &batch.id,
+            payouts::messages::batch_state(batch.state.as_str()),
+            advice,
+        ),
+    )
 }
 
 /// Approves or seals a batch after its lines were checked once more. `None` where the plain step has the answer,
@@ -68,7 +76,7 @@ pub(super) async fn approve_or_seal(
     let mut left_out = Vec::new();
     for _ in 0..ATTEMPTS {
         let (payouts, batch) = find(api, id)?;
-        let sealed = payouts.extension.sealed.get(id);
+        let sealed = payouts.sealed.get(id);
         match &wanted {
             _ if batch.form.is_some() => return Ok(None),
             None if !batch.is_open() => return Ok(None),
@@ -80,9 +88,7 @@ pub(super) async fn approve_or_seal(
         }
         let mut review = checked(api, id).await?;
         if left_out.is_empty() && !request.seen.is_empty() && request.seen != review.shown.digest {
-            return Err(Status::failed_precondition(format!(
-                "batch {id} has changed since that review: review it again"
-            )));
+            return Err(proto::status(Code::FailedPrecondition, messages::batch_changed(id)));
         }
         if let Some(layout) = &wanted {
             left_out.extend(withdraw_unpayable(api, &mut review, layout, &request.actor).await?);
@@ -97,19 +103,20 @@ pub(super) async fn approve_or_seal(
             let same = approved.take_if(|it| it.digest == review.shown.digest);
             if let Some(same) = &same {
                 review.shown.warnings.clone_from(&same.warnings);
+                review.shown.totals.clone_from(&same.totals);
             }
             let file = |it| check(&review, it, approved.as_ref()).and_then(|()| write(&review, it));
             (same.is_some(), wanted.as_ref().map(file).transpose())
         });
         // The lines that were left out stay out of a batch whose seal is refused.
         let bytes = bytes.map_err(|it| {
-            let causes = [&[it.message().to_owned()], &left_out[..]].concat();
-            Status::with_metadata(it.code(), causes.join("; "), it.metadata().clone())
+            if left_out.is_empty() { it } else { with_remark(&it, Text::join(&left_out, "; ")) }
         });
         let (bytes, kept) =
-            (bytes?, review.payouts.extension.reviews.get(id).filter(|_| is_as_approved).cloned());
+            (bytes?, review.payouts.reviews.get(id).filter(|_| is_as_approved).cloned());
         let reviewed = keep(api, &mut review, kept, &request.actor).await?;
-        let warnings = [&left_out[..], &review.shown.warnings].concat();
+        let own = batch_warnings::coded(id, &review.shown);
+        let warnings = left_out.iter().chain(&own).map(Text::encode).collect();
         let step = match bytes {
             Some(bytes) => seal_step(api, reviewed, bytes, &request.form).await?,
             None if is_as_approved && batch.approved_by == request.actor => {
@@ -121,12 +128,12 @@ pub(super) async fn approve_or_seal(
         };
         let done = take(api, step).await;
         if done.is_ok()
-            || catch_up(api).await.and_then(|()| find(api, id))?.1.revision() == revision
+            || catch_up(&api.replica).await.and_then(|()| find(api, id))?.1.revision() == revision
         {
             return done.map(|done| Some(StepPayoutResponse { warnings, ..message(&done) }));
         }
     }
-    Err(Status::unavailable(format!("batch {id} keeps changing: try again")))
+    Err(proto::status(Code::Unavailable, messages::batch_keeps_changing(id)))
 }
 
 /// Takes out the lines without a usable account, which would block the others. Returns a warning for each.
@@ -135,38 +142,51 @@ async fn withdraw_unpayable(
     review: &mut Review,
     layout: &Layout,
     actor: &str,
-) -> Result<Vec<String>, Status> {
+) -> Result<Vec<Text>, Status> {
     let forgotten = api.replica.machine().read().registers().forgotten.clone();
     let is_erased =
         |key: &str, payee: &Identity| forgotten.has(key) && layout.missing(payee).is_some();
-    let mut warnings = withdraw(api, review, (&is_erased, ERASED), actor).await?;
-    warnings.extend(withdraw(api, review, (&|_, it| it.is_account_closed(), CLOSED), actor).await?);
+    let erased = Unpayable {
+        applies: &is_erased,
+        reason: messages::payee_erased(),
+        advice: messages::name_another_payee(),
+    };
+    let closed = Unpayable {
+        applies: &|_, it| it.is_account_closed(),
+        reason: messages::payee_account_closed(),
+        advice: messages::enter_another_account(),
+    };
+    let mut warnings = withdraw(api, review, erased, actor).await?;
+    warnings.extend(withdraw(api, review, closed, actor).await?);
     Ok(warnings)
 }
 
 async fn withdraw(
     api: &SubsidiesApi,
     review: &mut Review,
-    (is_unpayable, [reason, advice]): (PayeeTest<'_>, [&str; 2]),
+    Unpayable { applies, reason, advice }: Unpayable<'_>,
     actor: &str,
-) -> Result<Vec<String>, Status> {
+) -> Result<Vec<Text>, Status> {
     let lines = review.shown.lines.iter().zip(&review.payees);
-    let lines = lines.filter(|(line, payee)| is_unpayable(&line.payee, payee));
+    let lines = lines.filter(|(line, payee)| applies(&line.payee, payee));
     let residents: BTreeSet<String> = lines.map(|it| it.0.resident.clone()).collect();
     if residents.is_empty() || review.payouts.restore_hold.is_some() {
         return Ok(Vec::new());
     }
     if review.shown.lines.iter().all(|it| residents.contains(&it.resident)) {
-        return Err(Status::failed_precondition(format!("in every line {reason}; {advice}")));
+        return Err(proto::status(
+            Code::FailedPrecondition,
+            messages::every_line_unpayable(reason, advice),
+        ));
     }
     for resident in &residents {
         let [batch, resident, actor, reason] =
-            [&review.batch.id, resident, actor, reason].map(str::to_owned);
+            [review.batch.id.as_str(), resident, actor, &reason].map(str::to_owned);
         take(api, PayoutStep::Withdraw { batch, resident, actor, reason }).await?;
     }
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     *review = batch_review::compute(api, &review.batch.id)?;
-    Ok(residents.iter().map(|it| format!("{it} is left out: {reason}; {advice}")).collect())
+    Ok(residents.iter().map(|it| messages::payee_left_out(it, &reason, &advice)).collect())
 }
 
 /// The review of a batch, after the log has lowered any line that is no longer due.
@@ -177,7 +197,7 @@ async fn checked(api: &SubsidiesApi, id: &str) -> Result<Review, Status> {
     }
     drop(review);
     take(api, PayoutStep::Check { batch: id.to_owned() }).await?;
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     batch_review::compute(api, id)
 }
 
@@ -249,22 +269,20 @@ fn check(review: &Review, layout: &Layout, approved: Option<&BatchReview>) -> Re
     let (mut faults, mut numbers) = (BTreeSet::new(), Vec::new());
     for (line, payee) in review.shown.lines.iter().zip(&review.payees) {
         faults.insert(if let Some(title) = layout.missing(payee) {
-            format!(
-                "the vault lacks a payee's {title} (use `hearth person set`, or withdraw the line)"
-            )
+            messages::payee_detail_missing(title)
         } else if line.payee != line.resident
             && line.exceptions.iter().any(|it| it == batch_review::PAYEE_DEAD)
         {
-            "a payee has died (name another with `hearth payout payee`)".to_owned()
+            messages::payee_died()
         } else if line.payee != line.resident && !layout.names_payee() {
-            "the layout has no column for another payee".to_owned()
+            messages::layout_lacks_payee()
         } else if approved.as_ref().is_some_and(|it| !it.contains(&target(line, has_identifiers))) {
-            "a payee or an account changed after the approval (approve again)".to_owned()
+            messages::payee_changed_after_approval()
         } else if paid_anyway(line)
             .zip(decided.as_ref())
             .is_some_and(|(it, all)| !all.contains(&it))
         {
-            "a listed month was released after the approval (approve again)".to_owned()
+            messages::listed_month_released_late()
         } else {
             continue;
         });
@@ -273,11 +291,17 @@ fn check(review: &Review, layout: &Layout, approved: Option<&BatchReview>) -> Re
     if numbers.is_empty() {
         return Ok(());
     }
-    let (faults, count, id) = (Vec::from_iter(faults).join("; "), numbers.len(), &review.batch.id);
-    numbers.truncate(LINES_NAMED);
-    Err(Status::failed_precondition(format!(
-        "{faults}: lines {numbers:?} of `hearth payout review {id}`, {count} in all"
-    )))
+    Err(invalid_lines(&review.batch, Text::join(faults, "; "), &numbers))
+}
+
+/// Names the first of the lines that have these faults.
+pub(super) fn invalid_lines(batch: &Batch, faults: Text, numbers: &[u32]) -> Status {
+    let first = batch_warnings::line_numbers(numbers.iter().copied().take(LINES_NAMED));
+    let command = format!("hearth payout review {}", batch.id);
+    proto::status(
+        Code::FailedPrecondition,
+        messages::batch_lines_invalid(faults, first, command, numbers.len()),
+    )
 }
 
 fn write(review: &Review, layout: &Layout) -> Result<Vec<u8>, Status> {
@@ -301,9 +325,10 @@ fn gb18030(text: &str) -> Result<Vec<u8>, Status> {
         }
         let encode = || encoding_rs::GB18030.encode(&text[at..at + sign.len_utf8()]);
         let (encoded, _, false) = known.entry(sign).or_insert_with(encode) else {
-            return Err(Status::failed_precondition(format!(
-                "GB18030 lacks the character {sign:?}"
-            )));
+            return Err(proto::status(
+                Code::FailedPrecondition,
+                messages::bank_character_unknown(format!("{sign:?}")),
+            ));
         };
         bytes.extend_from_slice(encoded);
     }
@@ -331,7 +356,7 @@ pub(super) async fn read(
     id: &str,
 ) -> Result<(Parts<FilePart>, Vec<String>), Status> {
     let payouts = api.replica.machine().read().subsidies().payouts.clone();
-    let bytes = if let Some(sealed) = payouts.extension.sealed.get(id) {
+    let bytes = if let Some(sealed) = payouts.sealed.get(id) {
         if layout(&sealed.layout)?.has_identifiers()
             && !authorization::caller::current().rights().has(Right::Pay)
         {

@@ -4,35 +4,26 @@ use crate::SubsidiesApi;
 use crate::bank_sheet::{ROWS_MAX, ReadBankReply, Row, rows_of_text};
 use crate::batch_review::{find, sealed_lines, sealed_payee};
 use crate::list_answers::ListAnswers;
+use crate::messages;
 use crate::payouts::form;
 use authorization::status::from_vault;
-use payouts::{AnswerFault, AnswerForm, BankLine};
+use payouts::messages::reply_line;
+use payouts::{AnswerForm, BankLine};
 use proto::hearth::{PayoutLine, StepPayoutRequest};
 use recognition::{FILE_BYTES_MAX, Glossary, PaymentColumn as Column, PaymentList, Unread};
 use replica::identities::unlock;
+use schema::Text;
 use schema::identity::{Identity, compact, name};
 use std::collections::{BTreeMap, HashMap};
 use tokio::task::block_in_place;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Rows among which the headings are looked for.
 const TOP_ROWS: usize = 10;
 const REVERSALS: [&str; 3] = ["冲正", "撤销", "止付"];
 
-fn invalid(error: impl std::fmt::Display) -> Status {
-    Status::invalid_argument(error.to_string())
-}
-
-fn with_advice(fault: &AnswerFault) -> Status {
-    match fault {
-        AnswerFault::NoColumn(_) => invalid(format!(
-            "{fault}: add --answer HEADING=amount or HEADING=state, or give a --form"
-        )),
-        AnswerFault::Line { cause, .. } if cause.contains("no state") => {
-            invalid(format!("{fault}: add --answer HEADING:WORD=成功, 失败 or 处理中"))
-        }
-        AnswerFault::Line { .. } => invalid(fault),
-    }
+fn invalid(error: impl Into<Text>) -> Status {
+    proto::status(Code::InvalidArgument, error)
 }
 
 fn rows(
@@ -156,7 +147,7 @@ impl<'a> Reply<'a> {
     }
 
     /// Refuses a reply until somebody has said what such a column, like 退票日期, is.
-    fn check_unread(&self, glossary: &Glossary) -> Result<(), String> {
+    fn check_unread(&self, glossary: &Glossary) -> Result<(), Text> {
         let unread = self.headings.iter().enumerate().filter(|(at, heading)| {
             glossary.choice(heading) != Some("ignore") && self.columns.values().all(|it| it != at)
         });
@@ -175,10 +166,9 @@ impl<'a> Reply<'a> {
             if let Some(row) = (1..self.rows.len())
                 .find(|row| self.contradicts(*row, (heading, is_state), cell(*row)))
             {
-                return Err(format!(
-                    "line {}: {}",
+                return Err(reply_line(
                     self.rows[row].0,
-                    Unread::question(heading, "state, amount")
+                    Unread::question(heading, "state, amount"),
                 ));
             }
         }
@@ -219,7 +209,7 @@ impl<'a> Reply<'a> {
     }
 
     /// The rows with payments, grouped by the lines that they may be about.
-    fn candidates(&self, sent: &[Sent]) -> Result<BTreeMap<Vec<usize>, Vec<usize>>, String> {
+    fn candidates(&self, sent: &[Sent]) -> Result<BTreeMap<Vec<usize>, Vec<usize>>, Text> {
         let last_digits = |text: &str| compact(text).chars().rev().take(4).collect::<String>();
         let mut by_account: HashMap<String, Vec<usize>> = HashMap::new();
         for (at, (line, _)) in sent.iter().enumerate().filter(|it| !it.1.0.account_mask.is_empty())
@@ -234,10 +224,7 @@ impl<'a> Reply<'a> {
         let has_accounts = self.columns.contains_key(&Column::Account) && !by_account.is_empty();
         // A bank numbers a partial reply anew.
         if !has_accounts && rows.len() != sent.len() {
-            return Err(format!(
-                "a reply without references and accounts must have all {} lines",
-                sent.len()
-            ));
+            return Err(messages::reply_incomplete(sent.len()));
         }
         let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for row in rows {
@@ -260,7 +247,7 @@ impl<'a> Reply<'a> {
         Ok(groups)
     }
 
-    fn add_references(&mut self, batch: &str, sent: &[Sent]) -> Result<(), String> {
+    fn add_references(&mut self, batch: &str, sent: &[Sent]) -> Result<(), Text> {
         let column = self.rows[0].1.len();
         for (lines, mut rows) in self.candidates(sent)? {
             // Equal lines are paid from the first and returned from the last, however a later reply is sorted.
@@ -274,11 +261,7 @@ impl<'a> Reply<'a> {
                 || lines.iter().all(|at| sent[*at].0.resident == sent[lines[0]].0.resident);
             if lines.len() != rows.len() || !is_decided {
                 let (line, count) = (self.rows[rows[0]].0, lines.len());
-                return Err(format!(
-                    "line {line}: its account, name and amount fit {count} lines of the batch, and {} of the reply: \
-                     correct it, or add the column 流水号 of the bank's file",
-                    rows.len()
-                ));
+                return Err(messages::reply_line_ambiguous(line, count, rows.len()));
             }
             for (row, at) in rows.into_iter().zip(lines) {
                 let cells = &mut self.rows[row].1;
@@ -329,15 +312,11 @@ pub(super) async fn lines(
                 .map_err(invalid)?;
         }
     }
-    let lines = block_in_place(|| form.read_rows(batch, rows.into_iter()))
-        .map_err(|it| with_advice(&it))?;
+    let lines = block_in_place(|| form.read_rows(batch, rows.into_iter())).map_err(invalid)?;
     let is_returned =
         |it: &BankLine| form.returned.iter().any(|word| it.code.strip_prefix('已') == Some(word));
     match lines.iter().find(|it| it.word == payouts::Word::Paid && is_returned(it)) {
-        Some(it) => Err(invalid(format!(
-            "line {} of the batch is called paid, but its reason says {}",
-            it.line, it.code
-        ))),
+        Some(it) => Err(invalid(messages::reply_reason_contradicts(it.line, &it.code))),
         None => answers.save(api).await.map(|()| lines),
     }
 }

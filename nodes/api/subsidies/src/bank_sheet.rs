@@ -1,7 +1,10 @@
 //! The rows of a bank's reply: of a text, or of a file that a child process reads.
 
+use crate::messages;
 use payouts::AnswerForm;
+use payouts::messages::reply_line;
 use recognition::{Glossary, PaymentList};
+use schema::Text;
 use serde::{Deserialize, Serialize};
 use std::io::Read as _;
 use tonic::Status;
@@ -13,7 +16,7 @@ pub(super) const ROWS_MAX: usize = 4_000_000;
 const END: &str = "\nend";
 
 /// Up to one row more than [`ROWS_MAX`].
-pub(super) fn rows_of_text(text: &str, separator: char) -> Result<Vec<Row>, String> {
+pub(super) fn rows_of_text(text: &str, separator: char) -> Result<Vec<Row>, Text> {
     let delimiter = u8::try_from(separator).ok().filter(u8::is_ascii);
     let delimiter = delimiter.ok_or("the separator must be an ASCII character")?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
@@ -33,7 +36,7 @@ pub(super) fn rows_of_text(text: &str, separator: char) -> Result<Vec<Row>, Stri
     }
     match rows.pop() {
         Some((line, cells)) if cells.last().is_some_and(|it| it.ends_with(END)) => {
-            Err(format!("line {line}: a quote does not end"))
+            Err(reply_line(line, messages::reply_quote_open()))
         }
         _ => Ok(rows),
     }
@@ -59,7 +62,7 @@ impl ReadBankReply {
 
 impl jobs::Job for ReadBankReply {
     const NAME: &'static str = "read-bank-reply";
-    type Output = Result<Vec<Row>, String>;
+    type Output = Result<Vec<Row>, Text>;
 
     fn run(self, mut files: Vec<Vec<u8>>) -> Self::Output {
         let is_heading = &|cell: &str| {
@@ -69,13 +72,13 @@ impl jobs::Job for ReadBankReply {
         };
         let opening = formats::Opening { encoding: None, sheet: None, is_heading };
         let sheet = formats::Sheet::read("the answer", &files.pop().unwrap_or_default(), &opening);
-        let mut sheet = sheet.map_err(|it| it.to_string())?;
+        let mut sheet = sheet.map_err(|it| it.text())?;
         // Otherwise the line of totals is left out.
         sheet.keep_verbatim(vec![0]);
         let above = sheet.above().iter().map(|it| it.split('\t').map(str::to_owned).collect());
         let mut rows: Vec<_> = (1..).zip(above.chain([sheet.headings().to_vec()])).collect();
-        for row in sheet.take(ROWS_MAX) {
-            let (line, cells) = row.map_err(|it| it.to_string())?;
+        for row in std::iter::from_fn(|| sheet.next_record()).take(ROWS_MAX) {
+            let (line, cells) = row.map_err(|it| reply_line(it.line, it.reason))?;
             rows.push((line as usize, cells));
         }
         Ok(rows)

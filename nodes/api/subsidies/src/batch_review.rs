@@ -1,20 +1,22 @@
 //! What somebody sees before approving a batch: its lines, their exceptions, and what changed since last month.
 
 use crate::listed_months::{LISTED, PAID_ANYWAY};
+use crate::messages;
 use crate::payouts::batch_message;
-use crate::{Parts, SubsidiesApi, files};
+use crate::{Parts, SubsidiesApi, batch_warnings, files};
 use authorization::status::from_vault;
 use payouts::{Batch, BatchLine, Part, Payouts};
 use policies::{Date, Month};
 use prost::Message as _;
 use proto::hearth::{BatchReview, BatchTotal, PayoutLine, ReviewBatchRequest};
 use replica::identities::{Vault, unlock};
+use schema::Text;
 use schema::identity::{Identity, mask_name};
 use sha2::{Digest as _, Sha256};
 use state::{State, claim_month};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use tokio::task::block_in_place;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const NOT_DUE: &str = "not_due";
 pub(super) const PAYEE_DEAD: &str = "payee_dead";
@@ -43,7 +45,7 @@ impl Review {
     pub(super) fn summarise(&mut self) {
         let Self { payouts, batch, shown, .. } = self;
         shown.totals = totals(&shown.lines);
-        shown.warnings = shown.totals.iter().filter_map(|it| warning(payouts, batch, it)).collect();
+        shown.warnings = batch_warnings::in_english(payouts, batch, &shown.totals);
     }
 }
 
@@ -70,7 +72,7 @@ pub(super) async fn stored(
     payouts: &Payouts,
     id: &str,
 ) -> Result<Option<BatchReview>, Status> {
-    let Some(file) = payouts.extension.reviews.get(id) else { return Ok(None) };
+    let Some(file) = payouts.reviews.get(id) else { return Ok(None) };
     let bytes = files::get(api, file).await?;
     let read = block_in_place(|| BatchReview::decode(bytes.as_slice()));
     read.map(Some).map_err(|_| Status::data_loss("a stored review cannot be read"))
@@ -104,7 +106,7 @@ pub(super) fn compute(api: &SubsidiesApi, id: &str) -> Result<Review, Status> {
                 let state = replica.machine().read();
                 let today = Date::at(state.clock_us(), state.zone());
                 let recipient = claims.recipient(claim, (month, today), &state.answers());
-                line.payee = payouts.extension.payees.of(recipient, line.policy);
+                line.payee = payouts.payees.of(recipient, line.policy);
             }
         }
         let threads =
@@ -394,46 +396,6 @@ fn totals(lines: &[PayoutLine]) -> Vec<BatchTotal> {
         .collect()
 }
 
-fn warning(
-    payouts: &Payouts,
-    batch: &Batch,
-    BatchTotal { kind, name, lines, .. }: &BatchTotal,
-) -> Option<String> {
-    let what = match (kind.as_str(), name.as_str()) {
-        ("policy", _) => {
-            let funder = payouts.extension.funded_by.get(&(name.clone(), batch.month.year()))?;
-            return schema::same_person(funder, &batch.drafted_by)
-                .then(|| format!("who drafted the batch also set the budget of {name}"));
-        }
-        (_, "unsupported") => "that the policy does not support".to_owned(),
-        ("exception", _) | (_, "account_changed") => format!("marked {name}"),
-        _ => return None,
-    };
-    Some(format!("lines {what}: {lines}; see `hearth payout review {}`", batch.id))
-}
-
-/// What to tell who has just drafted or sent a batch. That step stands, whatever fails here.
-pub(super) async fn warnings(api: &SubsidiesApi, id: &str) -> Vec<String> {
-    let review = match super::payouts::catch_up(api).await.and_then(|()| compute(api, id)) {
-        Ok(review) => review,
-        Err(error) => return vec![format!("the batch cannot be reviewed: {}", error.message())],
-    };
-    let batch = &review.batch;
-    if batch.is_open() {
-        let is_full = batch.lines as usize >= payouts::LINES_MAX;
-        let full = is_full.then(|| "the batch is full: draft another for the rest".to_owned());
-        return review.shown.warnings.iter().cloned().chain(full).collect();
-    }
-    let count = review.not_due().count();
-    if count == 0 || batch.unknown() < batch.lines {
-        return Vec::new();
-    }
-    let first: Vec<_> = review.not_due().take(LINES_A_MESSAGE).collect();
-    vec![format!(
-        "stopped, held or lowered since the seal: lines {first:?}, {count} in all; ask the bank to return them"
-    )]
-}
-
 /// Everybody whom lines name.
 pub(super) fn people(lines: &[PayoutLine]) -> Vec<String> {
     let keys: BTreeSet<_> = lines.iter().flat_map(|it| [&it.resident, &it.payee]).collect();
@@ -451,10 +413,13 @@ pub(super) async fn show(
     let (mut first, batch) = match sealed {
         Some(review) => (review, batch),
         None if batch.state >= payouts::BatchState::Closed => {
-            return Err(Status::failed_precondition(format!(
-                "batch {id} is {}, and has no review",
-                batch.state.as_str()
-            )));
+            return Err(proto::status(
+                Code::FailedPrecondition,
+                messages::batch_without_review(
+                    id,
+                    payouts::messages::batch_state(batch.state.as_str()),
+                ),
+            ));
         }
         None => {
             let mut review = compute(api, id)?;
@@ -464,6 +429,8 @@ pub(super) async fn show(
         }
     };
     first.batch = Some(batch_message(&batch));
+    first.warnings = batch_warnings::coded(id, &first).iter().map(Text::encode).collect();
+    first.notes = batch_warnings::notes(api, &first.warnings);
     let mut lines = std::mem::take(&mut first.lines);
     let people = block_in_place(|| {
         lines.retain(|it| !request.only_marked || it.exceptions.len() + it.changes.len() > 0);

@@ -3,6 +3,7 @@
 
 use crate::claims::{month_of, step_all, today};
 use crate::list_answers::ListAnswers;
+use crate::messages;
 use crate::recipients::{ReadRecipients, Recipient};
 use crate::{SubsidiesApi, unexpected};
 use authorization::caller::{acting, current, sees};
@@ -11,6 +12,7 @@ use claims::{CaseStep, Circumstances as _, ClaimStep, Grant, Progress, Said};
 use entitlements::Matched;
 use proto::hearth::{GrantManyRequest, GrantManyResponse, GrantOutcome, MatchRequest};
 use replica::identities::{Vault, identity_of, unlock};
+use schema::Text;
 use schema::identity::{compact, name};
 use state::{CASE_STEPS_MAX, State};
 use tonic::Status;
@@ -20,8 +22,8 @@ const PAGE_MAX: usize = 2_000;
 
 pub(super) struct Page {
     /// A row of the table, and its step or why it has none.
-    rows: Vec<(String, Result<CaseStep, String>)>,
-    notes: Vec<String>,
+    rows: Vec<(String, Result<CaseStep, Text>)>,
+    notes: Vec<Text>,
     resume: String,
 }
 
@@ -130,7 +132,7 @@ async fn listed(
 }
 
 /// Key, number and name must agree. A name alone finds nobody.
-fn identify(state: &State, vault: Option<&Vault>, recipient: &Recipient) -> Result<String, String> {
+fn identify(state: &State, vault: Option<&Vault>, recipient: &Recipient) -> Result<String, Text> {
     let (identities, imports) = (&state.registers().identities, &state.registers().imports);
     let identity =
         |key: &str| vault?.get(identities, key).ok().flatten().filter(|it| !it.document.is_empty());
@@ -147,7 +149,7 @@ fn identify(state: &State, vault: Option<&Vault>, recipient: &Recipient) -> Resu
     let is_seen =
         |key: &&str| state.rows().has("resident", key.as_bytes()) && sees(state, &current(), key);
     let Some(key) = keys.first().copied().filter(is_seen) else {
-        return Err("no resident is known by this number or key".to_owned());
+        return Err(messages::recipient_unknown());
     };
     let differs = identity(key).is_some_and(|it| {
         is_number_unknown
@@ -156,7 +158,7 @@ fn identify(state: &State, vault: Option<&Vault>, recipient: &Recipient) -> Resu
                 && compact(&it.name) != compact(&name(&recipient.name)))
     });
     if differs || keys.len() > 1 {
-        return Err("its name, number and key are not those of one resident".to_owned());
+        return Err(messages::recipient_inconsistent());
     }
     Ok(key.to_owned())
 }
@@ -186,12 +188,12 @@ pub(super) async fn grant(
         let application =
             step.as_ref().ok().and_then(CaseStep::application).cloned().unwrap_or_default();
         let result = match step {
-            Ok(_) => results.next().ok_or_else(unexpected)?.map_err(|it| it.to_string()),
+            Ok(_) => results.next().ok_or_else(unexpected)?.map_err(Text::from),
             Err(reason) => Err(reason),
         };
         let claim_id = if result.is_ok() { application.claim } else { String::new() };
         let (outcome, reason) = match result {
-            Ok(Progress::Done) => ("granted", String::new()),
+            Ok(Progress::Done) => ("granted", Text::default()),
             Ok(Progress::Proposed(reason)) => ("proposed", reason),
             Ok(Progress::Waiting(reason)) => ("waiting", reason),
             Err(reason) => ("skipped", reason),
@@ -215,8 +217,12 @@ pub(super) async fn grant(
             resident: application.resident,
             claim_id,
             outcome: outcome.to_owned(),
-            reason,
+            reason: reason.encode(),
         });
     }
-    Ok(GrantManyResponse { outcomes, notes: page.notes, resume: page.resume })
+    Ok(GrantManyResponse {
+        outcomes,
+        notes: page.notes.iter().map(Text::encode).collect(),
+        resume: page.resume,
+    })
 }

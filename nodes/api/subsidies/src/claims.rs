@@ -1,23 +1,25 @@
 //! Applications, and the grants that come of them.
 
 use crate::fast_track::FAST_TRACK;
+use crate::messages;
 use crate::queue::{model_notes, queue, score};
 use crate::{SubsidiesApi, dossiers, unexpected};
 use access::Caller;
 use authorization::caller::{acting, current, region_of, sees};
+use authorization::reading::catch_up;
 use authorization::status::{denied, from_refusal};
 use claims::{
-    Addition, Application, CaseStep, Circumstances as _, Claim, ClaimStep, Deadlines, Grant, Note,
-    Outcome, Progress, Said, Term, Whereabouts,
+    Addition, Application, CaseStep, Circumstances as _, Claim, ClaimStep, Grant, Note, Outcome,
+    Progress, Said, Term, Whereabouts,
 };
 use handlers::paging;
 use handlers::paging::Page;
 use policies::{Date, Month};
 use proto::hearth::{ListClaimsRequest, ListClaimsResponse, StepClaimRequest, SubsidyClaim};
-use schema::Refusal;
+use schema::{Refusal, Text};
 use state::{Command, Reply, State};
 use std::time::Duration;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Applications in one answer.
 const CLAIMS_MAX: usize = 1_000;
@@ -71,15 +73,15 @@ pub(super) fn month_of(text: &str) -> Result<Month, Status> {
 /// Policies and payouts each have a type for months.
 pub(super) fn parse_month<M>(text: &str, parse: fn(&str) -> Option<M>) -> Result<M, Status> {
     if text.is_empty() {
-        return Err(Status::invalid_argument("this needs a month, such as 2027-03"));
+        return Err(proto::status(Code::InvalidArgument, messages::subsidy_month_required()));
     }
     parse(text)
-        .ok_or_else(|| Status::invalid_argument(format!("{text:?} is no month: write 2027-03")))
+        .ok_or_else(|| proto::status(Code::InvalidArgument, messages::subsidy_month_invalid(text)))
 }
 
 fn day_of(text: &str) -> Result<Date, Status> {
     Date::parse(text)
-        .ok_or_else(|| Status::invalid_argument(format!("{text:?} is no day: write 2027-03-31")))
+        .ok_or_else(|| proto::status(Code::InvalidArgument, messages::subsidy_day_invalid(text)))
 }
 
 pub(super) fn today(state: &State) -> Date {
@@ -93,7 +95,7 @@ async fn case_step(
 ) -> Result<Option<CaseStep>, Status> {
     let action = request.action.clone();
     let note = if action == "detach" {
-        super::payouts::catch_up(api).await?;
+        catch_up(&api.replica).await?;
         let (_, known) = dossiers::document(api, &request.claim_id, &request.document_name)?;
         Some(Note::Detach(known.map_or_else(|| request.document_name.clone(), |it| it.name)))
     } else {
@@ -268,25 +270,34 @@ fn checks_due(state: &State, claim: &Claim) -> (Option<Month>, Option<Month>) {
 }
 
 /// An objection with its answer.
-pub(super) fn verdict(on: Date, is_right: Option<bool>, reason: &str) -> String {
-    let answer = is_right.map_or("open", |is_right| if is_right { "right" } else { "not right" });
-    format!("{on} ({answer}): {reason}")
+pub(super) fn verdict(on: Date, is_right: Option<bool>, reason: &str) -> Text {
+    match is_right {
+        None => messages::objection_open(on, reason),
+        Some(true) => messages::objection_right(on, reason),
+        Some(false) => messages::objection_not_right(on, reason),
+    }
 }
 
-/// The next deadline, as `decide by 2027-01-04`.
-fn due(state: &State, claim: &Claim) -> String {
-    let running = Deadlines::shipped().running(claim, &state.subsidies().settings.calendar());
-    let next = running.iter().min_by_key(|(_, deadline)| deadline.day);
-    next.map_or_else(String::new, |(term, deadline)| {
-        let what = match term {
-            Term::Decision => "decide",
-            Term::Letter => "send the letter",
-            Term::Review => "answer the objection",
-            Term::Objection => "objections",
-        };
-        let provisional = if deadline.is_provisional { ", provisionally" } else { "" };
-        format!("{what} by {}{provisional}", deadline.day)
-    })
+/// A message with only the fields about the next deadline.
+fn due(state: &State, claim: &Claim) -> SubsidyClaim {
+    let running = Term::running(claim, &state.subsidies().settings.calendar());
+    let Some((term, deadline)) = running.into_iter().min_by_key(|(_, deadline)| deadline.day)
+    else {
+        return SubsidyClaim::default();
+    };
+    let (kind, text) = match term {
+        Term::Decision => ("decision", messages::decide_by(deadline.day)),
+        Term::Letter => ("letter", messages::send_letter_by(deadline.day)),
+        Term::Review => ("review", messages::answer_objection_by(deadline.day)),
+        Term::Objection => ("objection", messages::objections_by(deadline.day)),
+    };
+    let text = if deadline.is_provisional { messages::deadline_provisional(text) } else { text };
+    SubsidyClaim {
+        due: text.encode(),
+        due_day: deadline.day.to_string(),
+        due_kind: kind.to_owned(),
+        ..SubsidyClaim::default()
+    }
 }
 
 fn missing(state: &State, claim: &Claim) -> Vec<String> {
@@ -302,29 +313,27 @@ fn missing(state: &State, claim: &Claim) -> Vec<String> {
     }
 }
 
-fn why_look(state: &State, claim: &Claim) -> Option<String> {
+fn why_look(state: &State, claim: &Claim) -> Option<Text> {
     let look = claim.look?;
     let first = state.subsidies().claims.month(claim, look.since, today(state), &state.answers());
-    let gives = format!("the policy gives {:.2} yuan", look.gives_fen as f64 / 100.0);
+    let gives = messages::policy_gives_yuan(format!("{:.2}", look.gives_fen as f64 / 100.0));
     let cause = match first.map(|it| it.ground) {
-        Some(claims::Ground::FactsMissing) => "the policy's amount is unknown".to_owned(),
-        Some(claims::Ground::RaiseWaits) => format!("{gives}: a raise exceeds the ceiling"),
-        Some(claims::Ground::Excluded) => format!("{gives}: another benefit excludes it"),
-        Some(claims::Ground::Duplicate) => format!("{gives}: the household has another grant"),
+        Some(claims::Ground::FactsMissing) => claims::messages::policy_amount_unknown(),
+        Some(claims::Ground::RaiseWaits) => messages::raise_above_ceiling(gives),
+        Some(claims::Ground::Excluded) => messages::excluded_by_benefit(gives),
+        Some(claims::Ground::Duplicate) => messages::household_has_other_grant(gives),
         _ => gives,
     };
-    Some(format!("since {} {cause}", look.since))
+    Some(messages::policy_differs_since(look.since, cause))
 }
 
 /// Where the registers contradict an application.
-fn contradictions(state: &State, claim: &Claim) -> Vec<String> {
+fn contradictions(state: &State, claim: &Claim) -> Vec<Text> {
     let (answers, month) = (state.answers(), today(state).month());
     let mut found = Vec::from_iter(match (claim.state, answers.whereabouts(&claim.resident)) {
-        (claims::State::Waiting, Whereabouts::Dead(day)) => {
-            Some(format!("the applicant died on {day}"))
-        }
+        (claims::State::Waiting, Whereabouts::Dead(day)) => Some(messages::applicant_died(day)),
         (claims::State::Waiting, Whereabouts::Away(day)) => {
-            Some(format!("the applicant moved away on {day}"))
+            Some(messages::applicant_moved_away(day))
         }
         _ => None,
     });
@@ -337,9 +346,8 @@ fn contradictions(state: &State, claim: &Claim) -> Vec<String> {
     found.extend(used.filter(|it| it.source != told).filter_map(|it| {
         let declared = policies::declared::value(&claim.facts, &it.fact, None, month)?;
         let fact = facts.own.iter().find(|fact| fact.name == it.fact)?;
-        (facts.read(fact, declared).ok() != facts.read(fact, &it.value).ok()).then(|| {
-            format!("the declared {} does not count: {} has another value", it.fact, it.source)
-        })
+        (facts.read(fact, declared).ok() != facts.read(fact, &it.value).ok())
+            .then(|| messages::declared_fact_overruled(&it.fact, &it.source))
     }));
     found
 }
@@ -350,12 +358,17 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
     let name = policy.map(|policy| policy.name.zh.clone());
     let text = |month: Option<Month>| month.map_or_default(|month| month.to_string());
     let day = |day: Option<Date>| day.map_or_default(|day| day.to_string());
-    let look = why_look(state, claim);
-    let objections = claim.objections.iter().map(|it| verdict(it.on, it.is_right, &it.reason));
+    let look = why_look(state, claim).into_iter().chain(contradictions(state, claim));
+    let objections =
+        claim.objections.iter().map(|it| verdict(it.on, it.is_right, &it.reason).encode());
     let (claims, (word, amount_fen, ground)) =
         (&subsidies.claims, state::claim_standing(state, claim));
     let (dossier, (review, proof_of_life)) = (claims.dossier(&claim.id), checks_due(state, claim));
     let undecided = policy.filter(|_| claim.state == claims::State::Waiting);
+    let obstacle = undecided.and_then(|it| dossier.obstacle(&it.procedure, today(state)));
+    let next_step = undecided
+        .and_then(|it| dossier.next_stage(&it.procedure))
+        .filter(|_| !dossier.is_challenged());
     let proposal = dossier.open_proposal(claim);
     let community =
         region_of(state, &claim.resident).and_then(|it| state.rows().text("region", it, "name"));
@@ -374,10 +387,10 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         papers: claim.papers.clone(),
         amount_fen,
         ground: ground.to_owned(),
-        waits_for: undecided
-            .and_then(|it| dossier.obstacle(&it.procedure, today(state)))
-            .unwrap_or_default(),
-        proposal: proposal.map_or_default(ToString::to_string),
+        waits_for: obstacle.unwrap_or_default().encode(),
+        next_step: next_step.map_or("", policies::Stage::as_str).to_owned(),
+        proposal: proposal.map_or_default(|it| it.text().encode()),
+        proposed_by: proposal.map_or("", claims::Proposal::proposer).to_owned(),
         proposal_number: proposal.map_or(0, |it| it.number),
         confirmed_by: dossier.confirmed_by.clone(),
         review_due: text(review),
@@ -389,13 +402,14 @@ pub(super) fn message(state: &State, claim: &Claim) -> SubsidyClaim {
         decided: day(claim.decided),
         delivered: day(claim.delivered),
         objections: objections.collect(),
-        due: due(state, claim),
-        look: [Vec::from_iter(look), contradictions(state, claim)].concat().join("; "),
+        has_open_objection: claim.open_objection().is_some(),
+        look: Text::join(look, "; ").encode(),
+        policy_differs: claim.look.is_some(),
         overpaid_fen: state.answers().overpaid_fen(&claim.id),
         score: need.map_or(f64::NAN, |it| it.score()),
         score_band: need.map_or("", |it| it.band()).to_owned(),
         score_coverage: need.and_then(|it| it.basis().coverage()),
         missing: missing(state, claim),
-        ..SubsidyClaim::default()
+        ..due(state, claim)
     }
 }

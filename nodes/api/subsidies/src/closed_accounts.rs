@@ -2,6 +2,7 @@
 
 use crate::SubsidiesApi;
 use crate::batch_review::{find, sealed_lines, sealed_payee};
+use authorization::reading::catch_up;
 use authorization::status::from_vault;
 use payouts::{BankLine, Word};
 use proto::hearth::PayoutLine;
@@ -46,7 +47,7 @@ pub(super) async fn record(
         let step = step(&api.replica.machine().read(), &vault, &line)?;
         if let Some(step) = step {
             api.commit(&Command::StepVault(step)).await?;
-            crate::payouts::catch_up(api).await?;
+            catch_up(&api.replica).await?;
         }
     }
     Ok(())

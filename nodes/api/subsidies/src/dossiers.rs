@@ -2,9 +2,10 @@
 
 use crate::claims::{message, today, verdict};
 use crate::fast_track::{annotate, forecast};
+use crate::messages;
 use crate::{Parts, SubsidiesApi, files};
 use authorization::caller::{check_sees, current, region_of, sees};
-use authorization::status::from_raft;
+use authorization::reading::catch_up;
 use claims::{Claim, Document, MonthDue, Outcome, Posted};
 use proto::hearth::{
     ClaimDetails, ClaimDocument, ClaimMonth, ClaimStage, FilePart, GetPostingRequest, Posting,
@@ -13,7 +14,7 @@ use proto::hearth::{
 use replica::masking::Masker;
 use schema::identity::{TextKind, mask_name};
 use state::State;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// In Base64 it still fits the default limit of an HTTP request.
 const DOCUMENT_BYTES_MAX: usize = 5 << 20;
@@ -24,7 +25,7 @@ const POSTED_MAX: usize = 2_000;
 pub(super) fn find<'a>(state: &'a State, id: &str) -> Result<&'a Claim, Status> {
     let claim = state.subsidies().claims.get(id);
     check_sees(state, claim.map_or("", |it| &it.resident))?;
-    claim.ok_or_else(|| Status::not_found(format!("no application {id:?}")))
+    claim.ok_or_else(|| proto::status(Code::NotFound, claims::messages::claim_not_found(id)))
 }
 
 /// The months of a claim up to the last one that the next batch pays.
@@ -77,8 +78,9 @@ pub(super) fn details(api: &SubsidiesApi, state: &State, id: &str) -> Result<Cla
         challenges: dossier
             .challenges
             .iter()
-            .map(|it| verdict(it.on, it.is_right, &it.reason))
+            .map(|it| verdict(it.on, it.is_right, &it.reason).encode())
             .collect(),
+        has_open_challenge: dossier.is_challenged(),
         hidden: Vec::new(),
     })
 }
@@ -106,12 +108,12 @@ pub(super) async fn store(
         request;
     if !(1..=DOCUMENT_BYTES_MAX).contains(&content.len()) {
         let (limit, size) = (DOCUMENT_BYTES_MAX >> 20, content.len());
-        return Err(Status::invalid_argument(format!(
-            "a document has 1 byte to {limit} MiB, not {size} bytes"
-        )));
+        return Err(proto::status(
+            Code::InvalidArgument,
+            messages::document_size_invalid(limit, size),
+        ));
     }
-    let reached = replica::reading::reach_level(&api.replica, raft::ReadLevel::Linearizable);
-    reached.await.map_err(|error| from_raft(&error))?;
+    catch_up(&api.replica).await?;
     let (applicant, known) = document(api, &claim_id, &name)?;
     let about = if resident.is_empty() { applicant } else { resident };
     if let Some(known) = known.filter(|it| it.about == about)
@@ -176,14 +178,10 @@ pub(super) fn posting(
         waiting.filter_map(|it| Some((posted(&state(), it, request)?, it.resident.clone())));
     let (mut lines, people): (Vec<_>, Vec<_>) = found.take(POSTED_MAX + 1).unzip();
     if lines.is_empty() {
-        return Err(Status::not_found(
-            "no such application is posted today: the step `post` begins a posting",
-        ));
+        return Err(proto::status(Code::NotFound, messages::nothing_posted()));
     }
     if lines.len() > POSTED_MAX {
-        return Err(Status::invalid_argument(format!(
-            "a posting has at most {POSTED_MAX} lines: name a region or a policy"
-        )));
+        return Err(proto::status(Code::InvalidArgument, messages::posting_too_long(POSTED_MAX)));
     }
     lines.sort_by_cached_key(|it| [it.community.clone(), it.policy.clone(), it.name.clone()]);
     let office = if request.office.is_empty() { "民政部门" } else { &request.office };

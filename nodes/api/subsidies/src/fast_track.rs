@@ -30,7 +30,7 @@ pub(super) fn forecast(api: &SubsidiesApi, state: &State, claim: &Claim) -> Opti
     let model = models
         .resolve(state, state.scoring().assigned(scores::Purpose::SubsidyApproval), "")
         .ok()?;
-    let vector = models.read_row(state, &model, (&claim.id, &[])).ok()?.vector;
+    let vector = models.read_row(state, &model, &claim.id, serving::Given::default()).ok()?.vector;
     let row = Batch::of_vector(&vector);
     let probability = f64::from(*model.model().score_batch(row).ok()?.first()?);
     let checks = reasons(&model, (row, &vector.statuses))

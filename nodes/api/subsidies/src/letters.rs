@@ -1,12 +1,13 @@
 //! Letters about decisions: one, or those of a month as a PDF.
 
 use crate::claims::month_of;
+use crate::messages;
 use crate::papers::{office, person};
 use crate::{Parts, SubsidiesApi, decisions};
 use access::Seen;
 use authorization::caller::{current, sees};
 use authorization::status::{denied, from_vault};
-use claims::{Assessor as _, Calendar, Deadlines, Letter, Office, Paper};
+use claims::{Assessor as _, Calendar, Letter, Office, Paper};
 use handlers::stored_rows::benefit_entries;
 use ledger::{BenefitRecord, Entry};
 use policies::{Date, Policy};
@@ -16,7 +17,7 @@ use replica::identities::identity_of;
 use schema::table::Cell;
 use state::{Answers, State};
 use std::collections::{BTreeMap, BTreeSet};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Letters in one file, of about 5 KiB each.
 const LETTERS_MAX: usize = 10_000;
@@ -104,7 +105,7 @@ impl<'a> Writer<'a> {
             names: &self.names,
             office: &self.office,
         };
-        Ok(letter.write(Deadlines::shipped(), &self.calendar))
+        Ok(letter.write(&self.calendar))
     }
 
     /// Audits the names from the vault. No letter may leave before.
@@ -202,7 +203,7 @@ pub(super) async fn print(
     )?;
     let (entries, mut left_out) = decided_in(api, request).await?;
     if entries.is_empty() {
-        return Err(Status::not_found(format!("no such decisions were made in {}", request.month)));
+        return Err(proto::status(Code::NotFound, messages::no_decisions(&request.month)));
     }
     let (mut file, mut people) = (LetterFile::default(), BTreeSet::new());
     for entry in entries {

@@ -4,7 +4,7 @@ use crate::SubsidiesApi;
 use authorization::caller::current;
 use recognition::Glossary;
 use state::Command;
-use tonic::Status;
+use tonic::{Code, Status};
 
 pub(super) struct ListAnswers {
     list: String,
@@ -17,7 +17,7 @@ impl ListAnswers {
     pub(super) fn load(api: &SubsidiesApi, list: String, given: &[String]) -> Result<Self, Status> {
         let stored = state::list_answers::get(&api.replica.machine().read(), &list).to_owned();
         let glossary =
-            Glossary::new(&stored, given).map_err(|it| Status::invalid_argument(it.to_string()))?;
+            Glossary::new(&stored, given).map_err(|it| proto::status(Code::InvalidArgument, it))?;
         Ok(Self { list, is_changed: glossary.to_toml() != stored, glossary })
     }
 

@@ -1,19 +1,19 @@
 //! Lines for a month that an imported list says was paid. They reach the bank only if somebody decides so.
 
 use crate::batch_review::{self, Review};
-use crate::payouts::{batch_message, catch_up, require_level, take};
+use crate::messages;
+use crate::payouts::{batch_message, require_upgrade, take};
 use crate::{SubsidiesApi, listed_amounts};
+use authorization::reading::catch_up;
 use payouts::{ListedChoice, ListedMonth, PayoutStep};
 use proto::hearth::{PayoutLine, StepPayoutRequest, StepPayoutResponse};
-use state::Level;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// The exception of a line that waits for a decision.
 pub(super) const LISTED: &str = "listed_as_paid";
 /// The change of a line that somebody has decided to pay.
 pub(super) const PAID_ANYWAY: &str = "paid_anyway";
 const UNDECIDED: &str = "a list says that the month is paid";
-const ADVICE: &str = "decide with `hearth payout one paid_elsewhere` or `pay_anyway`";
 
 fn listed(review: &Review) -> impl Iterator<Item = &PayoutLine> {
     review.shown.lines.iter().filter(|line| line.exceptions.iter().any(|it| it == LISTED))
@@ -42,7 +42,7 @@ pub(super) async fn decide(
     api: &SubsidiesApi,
     request: &StepPayoutRequest,
 ) -> Result<StepPayoutResponse, Status> {
-    require_level(api, Level::V2)?;
+    require_upgrade(api)?;
     let id = &request.batch_id;
     let fits = |line: &&PayoutLine| {
         let fields = [
@@ -62,9 +62,9 @@ pub(super) async fn decide(
         };
         take(api, step(line, choice, request, &request.reason)?).await?;
     }
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let batch = batch_message(&batch_review::find(api, id)?.1);
-    let nothing = lines.is_empty().then(|| "no such line waits for a decision".to_owned());
+    let nothing = lines.is_empty().then(|| messages::no_listed_line().encode());
     let warnings = Vec::from_iter(nothing);
     Ok(StepPayoutResponse { batch: Some(batch), warnings, ..StepPayoutResponse::default() })
 }
@@ -75,22 +75,22 @@ pub(super) async fn leave_out(
     api: &SubsidiesApi,
     review: &mut Review,
     request: &StepPayoutRequest,
-) -> Result<Option<String>, Status> {
+) -> Result<Option<schema::Text>, Status> {
     let lines: Vec<_> = listed(review).cloned().collect();
     if lines.is_empty() || review.payouts.restore_hold.is_some() {
         return Ok(None);
     }
     if lines.len() == review.shown.lines.len() {
-        return Err(Status::failed_precondition(format!("in every line {UNDECIDED}; {ADVICE}")));
+        return Err(proto::status(Code::FailedPrecondition, messages::every_line_listed()));
     }
-    if require_level(api, Level::V2).is_err() {
+    if require_upgrade(api).is_err() {
         let message = format!("{UNDECIDED}: withdraw the lines marked {LISTED}");
         return Err(Status::failed_precondition(message));
     }
     for line in &lines {
         take(api, step(line, ListedChoice::LeaveOut, request, UNDECIDED)?).await?;
     }
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     *review = batch_review::compute(api, &request.batch_id)?;
-    Ok(Some(format!("{} lines wait for the next batch, since {UNDECIDED}; {ADVICE}", lines.len())))
+    Ok(Some(messages::listed_lines_wait(lines.len())))
 }

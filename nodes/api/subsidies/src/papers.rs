@@ -1,13 +1,14 @@
 //! What people get on paper: the letter about a decision, and a household's year.
 
 use crate::SubsidiesApi;
+use crate::messages;
 use authorization::caller::check_sees;
 use claims::{Could, Member, Office, Paid, Rhythm, statement};
 use entitlements::Matched;
 use policies::Month;
 use proto::hearth::{GetPaperRequest, Paper};
 use state::State;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// The longest name of an office or an authority, and the longest telephone number.
 const SENDER_BYTES_MAX: usize = 256;
@@ -52,7 +53,7 @@ pub(super) fn office(state: &State, sender: [&str; 3]) -> Result<Office, Status>
     })
 }
 
-fn name_of(state: &State, policy: &str) -> String {
+pub(super) fn name_of(state: &State, policy: &str) -> String {
     let known = state.subsidies().entitlements.policy(policy);
     known.map_or_else(|| policy.to_owned(), |policy| policy.name.zh.clone())
 }
@@ -88,7 +89,7 @@ fn household(
     let residents = state.homes().residents_of_household(household);
     check_sees(state, residents.first().map_or("", |first| first))?;
     if residents.is_empty() {
-        return Err(Status::not_found(format!("nobody is registered in household {household:?}")));
+        return Err(proto::status(Code::NotFound, messages::household_empty(household)));
     }
     let claims = &state.subsidies().claims;
     let people = residents.iter().map(|resident| (*resident).to_owned()).collect();

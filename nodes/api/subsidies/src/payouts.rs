@@ -1,8 +1,10 @@
 //! Payouts: their steps, the bank's answer, and lists.
 
 use crate::bank_reply::lines;
-use crate::{SubsidiesApi, bank_file, batch_review, listed_months, unexpected};
+use crate::messages;
+use crate::{SubsidiesApi, bank_file, batch_warnings, listed_months, unexpected};
 use authorization::caller::acting;
+use authorization::reading::catch_up;
 use payouts::{
     ANSWERS_MAX, Account as Known, Answered, Batch, Book, Books, CanteenRules, Class, CollectedBy,
     Done, Form, Leg, Month, Payee, PayoutStep, RecoveryStep, Word,
@@ -11,10 +13,11 @@ use proto::hearth::{
     Account, ListBatchesRequest, ListBatchesResponse, PayoutBatch, PayoutPayee, PayoutRecovery,
     StepPayoutRequest, StepPayoutResponse,
 };
+use schema::Text;
 use serde::de::DeserializeOwned;
 use state::{Command, Level, Reply};
 use std::time::{Duration, Instant};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Odd lines that are told of one answer.
 const ODD_SHOWN: usize = 10_000;
@@ -23,10 +26,18 @@ const STEP_WITHIN: Duration = Duration::from_mins(5);
 
 pub(super) async fn step(
     api: &SubsidiesApi,
+    request: StepPayoutRequest,
+) -> Result<StepPayoutResponse, Status> {
+    let response = carry_out(api, request).await?;
+    Ok(StepPayoutResponse { notes: batch_warnings::notes(api, &response.warnings), ..response })
+}
+
+async fn carry_out(
+    api: &SubsidiesApi,
     mut request: StepPayoutRequest,
 ) -> Result<StepPayoutResponse, Status> {
     request.actor = acting(&request.actor);
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     match request.action.as_str() {
         "answer" => answer(api, &request).await,
         "reconcile" => reconcile(api, &request).await,
@@ -41,7 +52,11 @@ pub(super) async fn step(
             let id = request.batch_id.clone();
             let done = take(api, read(request)?).await?;
             Ok(StepPayoutResponse {
-                warnings: batch_review::warnings(api, &id).await,
+                warnings: batch_warnings::after_step(api, &id)
+                    .await
+                    .iter()
+                    .map(Text::encode)
+                    .collect(),
                 ..message(&done)
             })
         }
@@ -58,14 +73,8 @@ pub(super) async fn step(
     }
 }
 
-/// Waits until this node has applied all that is committed.
-pub(super) async fn catch_up(api: &SubsidiesApi) -> Result<(), Status> {
-    let reached = replica::reading::reach_level(&api.replica, raft::ReadLevel::Linearizable).await;
-    reached.map(drop).map_err(|error| authorization::status::from_raft(&error))
-}
-
-pub(super) fn require_level(api: &SubsidiesApi, level: Level) -> Result<(), Status> {
-    if api.replica.machine().read().level() < level {
+pub(super) fn require_upgrade(api: &SubsidiesApi) -> Result<(), Status> {
+    if api.replica.machine().read().level() < Level::V2 {
         return Err(Status::failed_precondition(
             "upgrade all nodes first, then run `hearth cluster finish-upgrade`",
         ));
@@ -138,7 +147,7 @@ async fn confirm_restore(
     let answers = payouts::RestoreConfirmation { at_bank, not_at_bank, actor, reason };
     let done = take(api, PayoutStep::ConfirmRestore(answers)).await?;
     api.audit.record(&caller, access::Seen { detail, ..caller.saw("confirm_restore", "") }).await?;
-    catch_up(api).await.map(|()| message(&done))
+    catch_up(&api.replica).await.map(|()| message(&done))
 }
 
 /// What holds at all canteens from now on.
@@ -163,7 +172,7 @@ pub(super) async fn take(api: &SubsidiesApi, step: PayoutStep) -> Result<Done, S
             _ => return Err(unexpected()),
         }
     }
-    Err(Status::unavailable("the batch is being computed: ask again"))
+    Err(proto::status(Code::Unavailable, messages::batch_being_computed()))
 }
 
 fn read(request: StepPayoutRequest) -> Result<PayoutStep, Status> {
@@ -220,10 +229,9 @@ pub(super) fn form<T: DeserializeOwned + Default>(what: &str, text: &str) -> Res
     if text.trim().is_empty() {
         return Ok(T::default());
     }
-    let said = |error: toml::de::Error| {
-        Status::invalid_argument(format!("form of the {what}: {}", error.message()))
-    };
-    toml::from_str(text).map_err(said)
+    schema::text::from_toml(text).map_err(|why| {
+        proto::status(Code::InvalidArgument, messages::bank_layout_invalid(what, why))
+    })
 }
 
 /// The bank's answer, in steps of a bounded size. What was taken before a failure is known when it comes again.
@@ -244,7 +252,7 @@ async fn answer(
             _ => return Err(unexpected()),
         }
     }
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let odd: std::collections::BTreeSet<u32> = all.odd.iter().map(|it| it.line).collect();
     let taken: Vec<_> = read.into_iter().filter(|it| !odd.contains(&it.line)).collect();
     crate::closed_accounts::record(api, &request.batch_id, &taken).await?;
@@ -258,17 +266,17 @@ async fn reconcile(
     api: &SubsidiesApi,
     request: &StepPayoutRequest,
 ) -> Result<StepPayoutResponse, Status> {
-    let naming = |file: &str, status: Status| match status.code() {
-        tonic::Code::InvalidArgument => Status::invalid_argument(format!(
-            "cannot reconcile with the {file}: {}",
-            status.message()
-        )),
+    let naming = |file: Text, status: Status| match status.code() {
+        Code::InvalidArgument => proto::status(
+            Code::InvalidArgument,
+            messages::reconciliation_file_invalid(file, proto::text_of(&status)),
+        ),
         _ => status,
     };
     let release = lines(api, request, &request.release, &request.release_file).await;
-    let release = release.map_err(|it| naming("finance office's release", it))?;
+    let release = release.map_err(|it| naming(messages::finance_release(), it))?;
     let statement = lines(api, request, &request.statement, &request.statement_file).await;
-    let statement = statement.map_err(|it| naming("bank's statement", it))?;
+    let statement = statement.map_err(|it| naming(messages::bank_statement(), it))?;
     let batch = request.batch_id.clone();
     let step = {
         let payouts = api.replica.machine().read().subsidies().payouts.clone();
@@ -291,9 +299,10 @@ async fn reconcile(
             && let Some(first) = differences.first()
         {
             let (count, class, payout) = (differences.len(), first.class.as_str(), &first.payout);
-            return Err(Status::failed_precondition(format!(
-                "{count} differences, the first of them {payout} ({class}): name the case of who looks after them"
-            )));
+            return Err(proto::status(
+                Code::FailedPrecondition,
+                messages::reconciliation_differs(count, payout, class),
+            ));
         }
         for each in &mut differences {
             each.case.clone_from(&request.case_id);
@@ -315,6 +324,7 @@ pub(super) fn message(done: &Done) -> StepPayoutResponse {
         Done::Answered(said) => StepPayoutResponse {
             batch: None,
             warnings: Vec::new(),
+            notes: Vec::new(),
             taken: said.taken,
             known: said.known,
             odd_left_out: said.odd.len().saturating_sub(ODD_SHOWN) as u64,
@@ -322,13 +332,11 @@ pub(super) fn message(done: &Done) -> StepPayoutResponse {
                 .odd
                 .iter()
                 .take(ODD_SHOWN)
-                .map(|odd| format!("line {}: {}", odd.line, odd.cause))
+                .map(|odd| payouts::messages::reply_line(odd.line, &odd.cause).encode())
                 .collect(),
         },
         Done::Proposed => StepPayoutResponse {
-            warnings: vec![
-                "proposed: it holds once a second person gives the same command".to_owned(),
-            ],
+            warnings: vec![messages::payout_step_proposed().encode()],
             ..StepPayoutResponse::default()
         },
         Done::Claim(_) | Done::Settled | Done::UnderWay => StepPayoutResponse::default(),
@@ -375,7 +383,7 @@ pub(super) fn list(api: &SubsidiesApi, request: &ListBatchesRequest) -> ListBatc
         PayoutPayee { resident, policy_id, payee, confirmed, actor, reason }
     };
     ListBatchesResponse {
-        warnings: payouts.restore_hold.iter().map(payouts::RestoreHold::explain).collect(),
+        warnings: payouts.restore_hold.iter().map(|it| it.explain().encode()).collect(),
         batches: batches.map(batch_message).collect(),
         accounts: payouts.accounts().balances().map(account).collect(),
         recoveries: payouts
@@ -384,6 +392,6 @@ pub(super) fn list(api: &SubsidiesApi, request: &ListBatchesRequest) -> ListBatc
             .filter(|it| it.left > 0)
             .map(recovery)
             .collect(),
-        payees: payouts.extension.payees.all().take_while(|_| request.payees).map(payee).collect(),
+        payees: payouts.payees.all().take_while(|_| request.payees).map(payee).collect(),
     }
 }

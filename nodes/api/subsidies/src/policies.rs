@@ -1,5 +1,6 @@
 //! Texts of policies, and who matches them.
 
+use crate::messages;
 use crate::settings::district_warning;
 use crate::{SubsidiesApi, unexpected};
 use authorization::caller::{acting, check_sees, current, sees};
@@ -90,8 +91,8 @@ fn message(state: &State, known: &Known) -> PolicyText {
         approver: known.approver.clone(),
         changed_us: known.changed_us,
         log_index: known.log_index,
-        warnings: known.warnings.clone(),
-        missing_setting: district_warning(state, &known.digest).unwrap_or_default(),
+        warnings: known.warnings.iter().map(schema::Text::encode).collect(),
+        missing_setting: district_warning(state, &known.digest).unwrap_or_default().encode(),
         ..PolicyText::default()
     }
 }
@@ -123,7 +124,8 @@ pub(super) fn list(
             let text = text.unwrap_or_default().to_owned();
             let mut said = PolicyText { text, entitled, open, terms, ..message(&state, known) };
             if known.slot.is_some() && counted.is_none() && is_matching {
-                said.warnings.push("everybody is being matched with it".to_owned());
+                said.matching = true;
+                said.warnings.push(messages::policy_matching().encode());
             }
             said
         })

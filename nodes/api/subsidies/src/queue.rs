@@ -3,9 +3,10 @@
 use crate::SubsidiesApi;
 use crate::claims::{is_asked, message};
 use crate::fast_track::{FAST_TRACK, annotate, forecast};
+use crate::messages;
 use authorization::caller::current;
 use authorization::enforcement::require_column;
-use claims::{Calendar, Claim, Deadlines, Term};
+use claims::{Calendar, Claim, Term};
 use handlers::paging;
 use handlers::paging::Page;
 use policies::Date;
@@ -50,9 +51,7 @@ pub(super) fn queue(
                 claim.applied,
                 claim.open_objection().map(|it| it.on),
             );
-            let day = deadlines
-                .entry((&claim.policy, begun))
-                .or_insert_with(|| deadline(claim, &calendar));
+            let day = deadlines.entry(begun).or_insert_with(|| deadline(claim, &calendar));
             let key = (day.number(), -need, claim.id.as_str());
             if Some(key) > cursor && key.2 > above_id {
                 keys.push((key.0, key.1, claim.id.clone()));
@@ -87,7 +86,7 @@ pub(super) fn queue(
 
 /// The day by which the office has to decide or answer.
 fn deadline(claim: &Claim, calendar: &Calendar) -> Date {
-    let running = Deadlines::shipped().running(claim, calendar).into_iter();
+    let running = Term::running(claim, calendar).into_iter();
     let own = running.filter(|(term, _)| matches!(term, Term::Decision | Term::Review));
     own.map(|(_, deadline)| deadline.day).min().unwrap_or(Date::LAST)
 }
@@ -98,20 +97,24 @@ pub(super) fn score<'a>(state: &'a State, claim: &Claim) -> Option<scores::Newes
 
 /// For each column of the list that a model fills: which model, and what it was trained on.
 pub(super) fn model_notes(api: &SubsidiesApi, state: &State) -> Vec<String> {
-    let note = |(column, purpose): (&str, Purpose)| {
+    let note = |purpose: Purpose| {
         let name = state.scoring().assigned(purpose);
         let model = api.serving.models.resolve(state, name, "").ok()?;
-        let training = model.manifest().trained_on.as_ref().map_or_else(
-            || format!("Its card says what it was trained on: hearth model show {name}"),
-            |data| format!("It was trained on {data}."),
-        );
-        Some(format!(
-            "{column} comes from the model {name} {}, which decides nothing. {training}",
-            model.version()
-        ))
+        let training = match &model.manifest().trained_on {
+            None => messages::training_in_card(name),
+            Some(data) if data.starts_with("simulated ") => messages::trained_on_simulation(data),
+            Some(data) => messages::trained_on_data(data),
+        };
+        let version = model.version().to_string();
+        Some(if purpose == Purpose::SubsidyTriage {
+            messages::need_model(name, version, training)
+        } else {
+            messages::approval_model(name, version, training)
+        })
     };
-    [("need", Purpose::SubsidyTriage), ("approval", Purpose::SubsidyApproval)]
+    [Purpose::SubsidyTriage, Purpose::SubsidyApproval]
         .into_iter()
         .filter_map(note)
+        .map(|it| it.encode())
         .collect()
 }

@@ -1,15 +1,17 @@
 //! Reads another system's table of recipients.
 
+use crate::messages;
 use claims::Grant;
 use formats::{Sheet, SheetError, Skipped};
 use policies::Month;
 use recognition::{
     FILE_BYTES_MAX, Glossary, PaymentColumn as Column, PaymentList, Standing, Unread,
 };
+use schema::Text;
 use schema::identity::{CitizenNumber, scrub};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const ROWS_MAX: usize = 200_000;
 
@@ -32,19 +34,19 @@ pub struct ReadRecipients {
 
 impl jobs::Job for ReadRecipients {
     const NAME: &'static str = "read-recipients";
-    type Output = Result<Table, String>;
+    type Output = Result<Table, Text>;
 
     fn run(self, mut files: Vec<Vec<u8>>) -> Self::Output {
         let table = read(&files.pop().unwrap_or_default(), &self.facts, &self.answers);
-        table.map_err(|it| it.message().to_owned())
+        table.map_err(|it| proto::text_of(&it))
     }
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Table {
     /// Each with its sheet and line.
-    pub(super) rows: Vec<(String, Result<Recipient, String>)>,
-    pub(super) notes: Vec<String>,
+    pub(super) rows: Vec<(String, Result<Recipient, Text>)>,
+    pub(super) notes: Vec<Text>,
 }
 
 /// What the columns of one sheet are.
@@ -59,7 +61,7 @@ struct Columns<'a> {
 }
 
 impl<'a> Columns<'a> {
-    fn new(headings: &[String], facts: &[String], answers: &'a Glossary) -> Result<Self, String> {
+    fn new(headings: &[String], facts: &[String], answers: &'a Glossary) -> Result<Self, Text> {
         let answer = |heading: &str| answers.choice(heading);
         let is_open = |heading: &String| {
             answer(heading).map_or(!facts.contains(heading), |it| it != "ignore")
@@ -70,7 +72,7 @@ impl<'a> Columns<'a> {
             .collect();
         let read = PaymentList::Recipients.columns(&open, answers);
         if !read.contains_key(&Column::Key) && !read.contains_key(&Column::Number) {
-            return Err("it needs a column 身份证号 or 人员编号".to_owned());
+            return Err(messages::recipient_column_missing());
         }
         let all = || headings.iter().cloned().enumerate();
         let unread = all().filter(|(at, it)| is_open(it) && !read.values().any(|it| it == at));
@@ -83,12 +85,11 @@ impl<'a> Columns<'a> {
     }
 
     /// A list of stops or deaths names no recipients, unless each row has its own state.
-    fn check_titles<'t>(&self, mut titles: impl Iterator<Item = &'t str>) -> Result<(), String> {
+    fn check_titles<'t>(&self, mut titles: impl Iterator<Item = &'t str>) -> Result<(), Text> {
         match titles.find(|it| Standing::mentioned(it).iter().any(|it| !it.goes_on())) {
-            Some(title) if !self.read.contains_key(&Column::State) => Err(format!(
-                "its title {:?} speaks of stopped payments: add a column 状态, or correct the title",
-                scrub(title.trim())
-            )),
+            Some(title) if !self.read.contains_key(&Column::State) => {
+                Err(messages::recipients_title_says_stopped(scrub(title.trim())))
+            }
             _ => Ok(()),
         }
     }
@@ -101,23 +102,24 @@ fn read(bytes: &[u8], facts: &[String], answers: &Glossary) -> Result<Table, Sta
         file: file.to_owned(),
         reason: format!("has more than {} MiB or {ROWS_MAX} rows: split it", FILE_BYTES_MAX >> 20),
     };
-    let invalid = |error: SheetError| Status::invalid_argument(scrub(&error.to_string()));
+    let invalid = |error: SheetError| proto::status(Code::InvalidArgument, scrubbed(error.text()));
     if bytes.len() > FILE_BYTES_MAX {
         return Err(invalid(too_large()));
     }
     let (mut table, mut headings) = (Table::default(), Vec::new());
     let each = |name: &str, sheet: Result<Sheet, Skipped>| {
         headings.extend(sheet.iter().flat_map(Sheet::headings).cloned());
-        if let Err(cause) = sheet.map_err(|it| it.to_string()).and_then(|it| {
+        if let Err(cause) = sheet.map_err(Skipped::text).and_then(|it| {
             let columns = Columns::new(it.headings(), facts, answers)?;
             columns.check_titles(it.above().iter().map(String::as_str).chain([name]))?;
             table.add(name, &columns, it);
             Ok(())
         }) {
-            table.notes.push(format!(
-                "{} is not read: {cause}",
-                if name.is_empty() { file } else { name }
-            ));
+            table.notes.push(if name.is_empty() {
+                messages::recipients_not_read(cause)
+            } else {
+                messages::recipient_sheet_not_read(name, cause)
+            });
         }
         if table.rows.len() > ROWS_MAX { Err(too_large()) } else { Ok(()) }
     };
@@ -129,32 +131,35 @@ fn read(bytes: &[u8], facts: &[String], answers: &Glossary) -> Result<Table, Sta
     Sheet::read_each(file, bytes, &is_heading, each).map_err(invalid)?;
     PaymentList::Recipients
         .check_answers(&headings, answers)
-        .map_err(|it| Status::invalid_argument(it.to_string()))?;
+        .map_err(|it| proto::status(Code::InvalidArgument, it))?;
     table.notes.extend(answers.reminder(&headings));
     if table.rows.is_empty() {
-        return Err(Status::invalid_argument(format!(
-            "there are no recipients. {}",
-            table.notes.join("; ")
-        )));
+        return Err(proto::status(
+            Code::InvalidArgument,
+            messages::no_recipients(Text::join(table.notes, "; ")),
+        ));
     }
     table.refuse_repeats();
     Ok(table)
 }
 
+fn scrubbed(mut text: Text) -> Text {
+    text.edit(&mut |it| *it = scrub(it));
+    text
+}
+
 impl Table {
     fn add(&mut self, name: &str, columns: &Columns<'_>, mut sheet: Sheet) {
         let unread: Vec<&str> = columns.unread.iter().map(|it| it.1.as_str()).collect();
-        while let Some(row) = sheet.next().filter(|_| self.rows.len() <= ROWS_MAX) {
+        while let Some(row) = sheet.next_record().filter(|_| self.rows.len() <= ROWS_MAX) {
             let (line, read) = match row {
                 Ok((line, cells)) => (line, recipient(&sheet, columns, &cells)),
                 Err(error) => (error.line, Err(error.reason)),
             };
-            self.rows
-                .push((format!("{name} {line}").trim().to_owned(), read.map_err(|it| scrub(&it))));
+            self.rows.push((format!("{name} {line}").trim().to_owned(), read.map_err(scrubbed)));
         }
         self.notes.extend(
-            (!unread.is_empty())
-                .then(|| format!("columns that are not read: {}", unread.join(", "))),
+            (!unread.is_empty()).then(|| messages::recipient_columns_not_read(unread.join(", "))),
         );
         self.notes.extend(sheet.notes());
     }
@@ -171,12 +176,12 @@ impl Table {
             places.entry(person).or_default().push(at);
         }
         for at in places.into_values().filter(|it| it.len() > 1).flatten() {
-            self.rows[at].1 = Err("the table has this person more than once".to_owned());
+            self.rows[at].1 = Err(messages::recipient_repeated());
         }
     }
 }
 
-fn recipient(sheet: &Sheet, columns: &Columns<'_>, cells: &[String]) -> Result<Recipient, String> {
+fn recipient(sheet: &Sheet, columns: &Columns<'_>, cells: &[String]) -> Result<Recipient, Text> {
     let (mut found, cell) =
         (Recipient::default(), |at: usize| cells.get(at).map_or("", |it| it.trim()));
     let fen = |text: &str| {
@@ -186,17 +191,17 @@ fn recipient(sheet: &Sheet, columns: &Columns<'_>, cells: &[String]) -> Result<R
     };
     for (column, at) in &columns.read {
         let (text, heading) = (cell(*at), &sheet.headings()[*at]);
-        let month = || month(text).ok_or_else(|| format!("{text:?} is no month: write 2027-03"));
+        let month = || month(text).ok_or_else(|| messages::subsidy_month_invalid(text));
         match column {
             Column::Amount => {
                 found.grant.fen =
-                    Some(fen(text).ok_or_else(|| format!("{text:?} is no amount: write 721.50"))?);
+                    Some(fen(text).ok_or_else(|| messages::recipient_amount_invalid(text))?);
             }
             Column::State
                 if !Standing::of(heading, columns.answers.translate(heading, text))
                     .is_some_and(Standing::goes_on) =>
             {
-                return Err(format!("its state is {text:?}, not 正常"));
+                return Err(messages::recipient_not_active(text));
             }
             _ if text.is_empty() => {}
             Column::Key => text.clone_into(&mut found.key),

@@ -1,18 +1,16 @@
 //! Remembers the payees and accounts of each cashier's last review, so that they approve no others.
 
 use crate::batch_review::Review;
-use crate::payouts::{require_level, take};
-use crate::{SubsidiesApi, files};
+use crate::payouts::{require_upgrade, take};
+use crate::{SubsidiesApi, bank_file, files, messages};
 use access::Right;
 use authorization::caller::{acting, current};
 use payouts::PayoutStep;
 use proto::hearth::PayoutLine;
 use sha2::{Digest as _, Sha256};
-use state::Level;
 use tokio::task::block_in_place;
 use tonic::Status;
 
-const LINES_NAMED: usize = 10;
 const ACCOUNT_CHANGED: &str = "account_changed";
 
 /// A digest of whose money goes to whom, and to which account.
@@ -46,7 +44,7 @@ async fn unseen(api: &SubsidiesApi, review: &Review) -> Result<Option<Vec<u32>>,
 #[macros::boxed]
 pub(super) async fn record(api: &SubsidiesApi, review: &mut Review) -> Result<(), Status> {
     let may_approve = current().rights().has(Right::Pay) && review.batch.is_open();
-    if !may_approve || require_level(api, Level::V2).is_err() {
+    if !may_approve || require_upgrade(api).is_err() {
         return Ok(());
     }
     let changed = unseen(api, review).await?;
@@ -71,14 +69,9 @@ pub(super) async fn record(api: &SubsidiesApi, review: &mut Review) -> Result<()
 
 /// Refuses an approval if a payee or an account has changed since the caller's last review.
 pub(super) async fn check(api: &SubsidiesApi, review: &Review) -> Result<(), Status> {
-    let mut numbers = unseen(api, review).await?.unwrap_or_default();
-    let (count, id) = (numbers.len(), &review.batch.id);
-    if count == 0 {
+    let numbers = unseen(api, review).await?.unwrap_or_default();
+    if numbers.is_empty() {
         return Ok(());
     }
-    numbers.truncate(LINES_NAMED);
-    Err(Status::failed_precondition(format!(
-        "a payee or an account changed after your review (review it again): \
-         lines {numbers:?} of `hearth payout review {id}`, {count} in all"
-    )))
+    Err(bank_file::invalid_lines(&review.batch, messages::payee_changed_after_review(), &numbers))
 }

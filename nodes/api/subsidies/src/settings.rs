@@ -1,15 +1,15 @@
 //! The district's settings: its code, holidays and time zone.
 
 use crate::SubsidiesApi;
+use crate::messages;
 use authorization::caller::acting;
 use claims::Calendar;
 use policies::Date;
 use proto::hearth::change_setting_request::Value;
 use proto::hearth::{ChangeSettingRequest, DistrictSetting, DistrictSettings};
+use schema::Text;
 use state::{Command, SetBy, SettingChange, State};
-use tonic::Status;
-
-const NO_DISTRICT: &str = "the district is not set, so 户籍区 is unknown for everybody: run `hearth settings district CODE`";
+use tonic::{Code, Status};
 
 pub(super) async fn change(
     api: &SubsidiesApi,
@@ -19,7 +19,7 @@ pub(super) async fn change(
     let change = match value {
         Some(Value::District(code)) => SettingChange::District { code, replace },
         Some(Value::Holidays(text)) => SettingChange::Holidays(
-            Calendar::parse(&text).map_err(|fault| Status::invalid_argument(fault.to_string()))?,
+            Calendar::parse(&text).map_err(|fault| proto::status(Code::InvalidArgument, fault))?,
         ),
         Some(Value::TimeZone(name)) => {
             let zone = formats::zone::expand(&name).map_err(Status::invalid_argument)?;
@@ -51,19 +51,17 @@ pub(super) fn list(api: &SubsidiesApi) -> DistrictSettings {
     settings.push(row("time zone".to_owned(), state.zone().name(), by));
     let mut warnings = own_offsets(&state);
     if district.is_empty() {
-        warnings.push(NO_DISTRICT.to_owned());
+        warnings.push(messages::district_not_set());
     }
     let year = Date::at(state.clock_us(), state.zone()).month().plus(1).year();
     if !calendar.years().any(|known| known == year) {
-        warnings.push(format!(
-            "deadlines in {year} are provisional: run `hearth settings holidays FILE`"
-        ));
+        warnings.push(messages::holidays_missing(year));
     }
-    DistrictSettings { settings, warnings }
+    DistrictSettings { settings, warnings: warnings.iter().map(Text::encode).collect() }
 }
 
 /// A warning for each file in force that does not follow the cluster's zone.
-fn own_offsets(state: &State) -> Vec<String> {
+fn own_offsets(state: &State) -> Vec<Text> {
     let offsets = [
         ("linkage", state.cases().casework.linkage.utc_offset_min),
         ("alert rules", state.monitor().rules.hours.utc_offset_min),
@@ -71,16 +69,13 @@ fn own_offsets(state: &State) -> Vec<String> {
     ];
     let zone = state.zone();
     let own = offsets.into_iter().filter(|(_, offset)| zone.unless_overridden(*offset) != *zone);
-    own.map(|(file, offset)| {
-        format!("utc_offset_min = {offset} in the {file} overrides the time zone: remove the key to follow it")
-    })
-    .collect()
+    own.map(|(file, offset)| messages::time_zone_overridden(offset, file)).collect()
 }
 
 /// A warning for the text of a policy that needs the district, while that is unknown.
-pub(super) fn district_warning(state: &State, digest: &str) -> Option<String> {
+pub(super) fn district_warning(state: &State, digest: &str) -> Option<Text> {
     let entitlements = &state.subsidies().entitlements;
     let is_missing =
         entitlements.district().is_none() && entitlements.texts().text(digest)?.contains("户籍区");
-    is_missing.then(|| NO_DISTRICT.to_owned())
+    is_missing.then(messages::district_not_set)
 }

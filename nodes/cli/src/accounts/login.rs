@@ -8,7 +8,8 @@ use anyhow::Context as _;
 use clap::Args;
 use client::login::{Kept, Login};
 use client::rpc;
-use client::{Client, access_client};
+use client::{Client, ClientError, access_client};
+use proto::error_code::CODE_HEADER;
 use proto::hearth::{GetMyselfRequest, Myself, SignInRequest, StepAccountRequest};
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -58,7 +59,7 @@ pub(crate) async fn run(args: LoginArgs) -> anyhow::Result<()> {
         code: code.unwrap_or_default(),
     };
     let mut signed_in = sign_in((&client, authority.clone()), request.clone(), &file).await;
-    if signed_in.as_ref().is_err_and(|error| error.to_string().contains("give the one-time code")) {
+    if signed_in.as_ref().is_err_and(lacks_code) {
         request.code = ask("one-time code: ")?;
         if !request.code.trim().is_empty() {
             signed_in = sign_in((&client, authority), request, &file).await;
@@ -76,6 +77,11 @@ pub(crate) async fn run(args: LoginArgs) -> anyhow::Result<()> {
     }
     println!("signed in as {} ({}) in {}", myself.name, myself.roles.join(", "), myself.area);
     Ok(())
+}
+
+fn lacks_code(error: &anyhow::Error) -> bool {
+    matches!(error.downcast_ref(), Some(ClientError::Refused(status))
+        if status.metadata().get(CODE_HEADER).is_some_and(|code| code == "one_time_code_required"))
 }
 
 /// Signs in and keeps it in a file.

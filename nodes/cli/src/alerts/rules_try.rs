@@ -72,7 +72,7 @@ pub(crate) async fn run(args: TryArgs, remote: &Remote) -> anyhow::Result<()> {
 
 /// The event kinds that a set needs. The cluster is asked only if one of them is not built in.
 async fn kinds_for(rules: &Rules, remote: &Remote) -> anyhow::Result<Kinds> {
-    let check = |kinds: &Kinds| rules.check_kinds(kinds);
+    let check = |kinds: &Kinds| rules.check_kinds(kinds).map_err(|why| why.to_string());
     let Err(unknown) = check(&Kinds::default()) else { return Ok(Kinds::default()) };
     let kinds = crate::ingestion::kind::fetch(remote).await.context(unknown)?;
     check(&kinds).map_err(Failure::refused)?;

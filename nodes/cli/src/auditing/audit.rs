@@ -85,6 +85,12 @@ pub(crate) struct OutcomeArgs {
     /// The decision's id
     #[arg(long, default_value = "")]
     decision: String,
+    /// The id of a logged request; needs --model
+    #[arg(long, default_value = "", conflicts_with_all = ["file", "decision"])]
+    request_id: String,
+    /// With --request-id: which of its rows, from 0
+    #[arg(long, conflicts_with = "file")]
+    row_index: Option<u32>,
     /// The entity's key; needs --model
     #[arg(long, default_value = "")]
     entity: String,
@@ -188,6 +194,8 @@ async fn outcome(args: OutcomeArgs, client: &Client) -> anyhow::Result<()> {
         observed_us: args.when.as_deref().map_or(Ok(replica::clock::now_us()), time_us)?,
         source: args.source,
         outcome_id: args.id,
+        request_id: args.request_id,
+        row_index: args.row_index,
     };
     if let Some(file) = &args.file {
         let defaults = RecordOutcomeRequest { observed_us: time(&args.when)?, ..request };

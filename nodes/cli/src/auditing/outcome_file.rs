@@ -15,7 +15,8 @@ use sha2::{Digest as _, Sha256};
 use std::path::Path;
 
 const ROWS_MAX: usize = 1_000_000;
-const ROWS_PER_CALL: usize = 500;
+/// The most that a node takes. It reads the scores once for each call.
+const ROWS_PER_CALL: usize = 5_000;
 
 /// The columns, each by the name of its option and by its other names.
 const COLUMNS: [&[&str]; 9] = [
@@ -157,6 +158,7 @@ fn parse(
         outcome_id: text(id, ""),
         scored_us: time(at, defaults.scored_us)?,
         observed_us: time(when, defaults.observed_us)?,
+        ..Outcome::default()
     };
     if outcome.decision_id.is_empty() {
         let Outcome { entity, model, version, outcome_id, scored_us, observed_us, .. } = &outcome;

@@ -244,7 +244,7 @@ fn prompt(text: &str) -> anyhow::Result<String> {
 /// Asks the first question only, because its answer may settle others.
 fn answer(plans: &[ImportPlan]) -> anyhow::Result<String> {
     let first = plans.iter().find_map(|plan| Some((&plan.source, plan.questions.first()?)));
-    let (source, ImportQuestion { subject, text, choices }) =
+    let (source, ImportQuestion { subject, text, choices, .. }) =
         first.context("the import ended without a receipt: see `hearth import list`")?;
     if !is_interactive() {
         let (subject, choices) = (subject.replace('\'', r"'\''"), choices.join(", "));
@@ -278,7 +278,7 @@ fn choose(choices: &[String]) -> anyhow::Result<Option<&String>> {
 /// Asks for the meaning of each new word. An empty line leaves the word unknown.
 fn translate(words: &[ImportQuestion]) -> anyhow::Result<Vec<String>> {
     let mut answers = Vec::new();
-    for ImportQuestion { subject, text, choices } in words {
+    for ImportQuestion { subject, text, choices, .. } in words {
         eprintln!("{} (Enter leaves it unknown)", on_a_line(text));
         answers.extend(choose(choices)?.map(|choice| format!("{subject}={choice}")));
     }

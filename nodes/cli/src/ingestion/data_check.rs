@@ -6,12 +6,16 @@ use crate::terminal::output::{Failure, Format, print_rows};
 use crate::terminal::progress::Progress;
 use arrow::json::ArrayWriter;
 use clap::Subcommand;
+use futures::stream::{self, StreamExt as _};
 use schema::civil;
 use schema::dictionary::{self, office, referenced_table};
 use schema::sql::literal;
 use schema::table::{ColumnType, Mode, Table};
 use serde::Deserialize;
 use serde_json::{Value, json};
+
+/// Most of a check's time is its planning, which takes one core.
+const CHECKS_AT_ONCE: usize = 4;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DataCommand {
@@ -99,7 +103,7 @@ impl Check {
     /// The findings, or `None` if the check needs data that is hidden from the caller.
     async fn run(
         &self,
-        client: &mut flight_client::Client,
+        mut client: flight_client::Client,
         all: bool,
     ) -> anyhow::Result<Option<Vec<Finding>>> {
         let keys = if all { "key" } else { "array_to_string(min(key, 3), ' ')" };
@@ -136,11 +140,14 @@ impl DataCommand {
         client.query("SELECT count(*) FROM region").await.map_err(|error| failure(&error))?;
         let (mut rows, mut skipped, mut progress) =
             (Vec::<Vec<Value>>::new(), Vec::new(), Progress::start());
-        for (done, check) in checks.iter().enumerate() {
+        let answers = stream::iter(0..checks.len()).map(|at| checks[at].run(client.clone(), all));
+        let mut answers = answers.buffered(CHECKS_AT_ONCE).enumerate();
+        while let Some((done, answer)) = answers.next().await {
+            let check = &checks[done];
             if progress.is_due() {
                 progress.say(&check.problem, (done as u64, checks.len() as u64));
             }
-            match check.run(&mut client, all).await? {
+            match answer? {
                 None => skipped.push(check.problem.as_str()),
                 Some(found) => {
                     rows.extend(found.into_iter().map(|Finding { department, records, keys }| {

@@ -1,5 +1,6 @@
 //! `hearth events`: what could not be taken, and sending it again.
 
+use super::corrections::{self, ChangeArgs, StoredEventArgs};
 use super::events::{EVENTS_PER_REQUEST, Sent, send};
 use super::feed::append;
 use crate::args::Remote;
@@ -34,6 +35,15 @@ pub(crate) enum EventsCommand {
         #[arg(long)]
         retry: bool,
     },
+    /// Changes a stored event or record, and computes its features again. What is left out stays as it is.
+    Correct {
+        #[command(flatten)]
+        event: StoredEventArgs,
+        #[command(flatten)]
+        change: ChangeArgs,
+    },
+    /// Takes a stored event or record out of tables and features. Its case, if any, stays open.
+    Withdraw(StoredEventArgs),
 }
 
 /// How many letters are asked for.
@@ -46,7 +56,13 @@ const fn wanted(limit: Option<u32>, retry: bool) -> u32 {
 }
 
 pub(crate) async fn run(command: EventsCommand, remote: &Remote) -> anyhow::Result<()> {
-    let EventsCommand::DeadLetters { door, limit, retry } = command;
+    let (door, limit, retry) = match command {
+        EventsCommand::DeadLetters { door, limit, retry } => (door, limit, retry),
+        EventsCommand::Correct { event, change } => {
+            return corrections::run(event, Some(change), remote).await;
+        }
+        EventsCommand::Withdraw(event) => return corrections::run(event, None, remote).await,
+    };
     let client = remote.client()?;
     let limit = wanted(limit, retry);
     // One page can hold all letters that are kept.

@@ -68,7 +68,7 @@ pub(crate) fn own_events(
     }
     Ok(Box::new(lines.map(|line| {
         let (line, text) = line?;
-        let event = events::event(&text).map_err(|reason| LineError { line, reason })?;
+        let event = events::event(&text).map_err(|reason| LineError::new(line, reason))?;
         Ok((line, event))
     })))
 }
@@ -93,7 +93,7 @@ fn parquet(file: &Path, zone: &Zone) -> anyhow::Result<Events> {
     let rows = warehouse::read_local_parquet(file, table, zone).map_err(|error| failure(&error))?;
     Ok(Box::new(rows.into_iter().zip(1_u64..).map(move |(row, line)| {
         let event = event_of(table, &row).map(|event| (line, event));
-        event.ok_or_else(|| LineError { line, reason: "the row has no time".to_owned() })
+        event.ok_or_else(|| LineError::new(line, "the row has no time"))
     })))
 }
 

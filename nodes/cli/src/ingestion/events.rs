@@ -1,14 +1,13 @@
 //! `hearth replay`: somebody else's sensor file through the same door as every event.
 
-mod progress;
 mod sensor_file;
 
-use self::progress::Progress;
 use self::sensor_file::SensorFile;
 use super::refused_lines::RefusedLines;
 use crate::args::Remote;
 use crate::terminal::output::Failure;
 use crate::terminal::paging::RefusalPrinter;
+use crate::terminal::progress::Progress;
 use anyhow::Context as _;
 use clap::Args;
 use client::Client;
@@ -63,11 +62,12 @@ pub(crate) async fn replay(args: ReplayArgs) -> anyhow::Result<()> {
     let client = args.remote.client()?;
     let zone = super::event_file::parquet_zone(&args.file, &client).await?;
     let (mut file, lines) = SensorFile::open(&args, &zone)?;
-    let mut progress = Progress::new(&args.file, lines);
+    let mut progress = Progress::start();
     let mut pace = Pace::new(args.speed);
     let (mut replayed, mut batch) = (Replayed::new(&args.file), Vec::new());
     for outcome in file.by_ref() {
-        progress.at(outcome.as_ref().map_or_else(|error| error.line, |(line, _)| *line));
+        let line = outcome.as_ref().map_or_else(|error| error.line, |(line, _)| *line);
+        progress.at_line(&args.file, line, lines);
         let (line, mut event) = match outcome {
             Ok(found) => found,
             Err(error) => {
@@ -140,7 +140,7 @@ impl<'a> Replayed<'a> {
         self.sent.count(answer);
         for each in &answer.rejected {
             let line = places.get(each.position as usize).copied().unwrap_or(0);
-            self.refused.add(self.file, &LineError { line, reason: each.reason.clone() });
+            self.refused.add(self.file, &LineError::new(line, each.reason.clone()));
         }
     }
 
@@ -267,7 +267,7 @@ mod tests {
     #[test]
     fn what_is_refused_of_a_file_is_told_by_its_line() {
         let mut replayed = Replayed::new(Path::new("a.ndjson"));
-        let error = |line, reason: &str| LineError { line, reason: reason.to_owned() };
+        let error = |line, reason: &str| LineError::new(line, reason);
         for bad in [error(3, "a"), error(3, "a"), error(3, "b"), error(4, "a")] {
             replayed.leave_out(bad);
         }

@@ -94,13 +94,13 @@ impl Iterator for TableRows {
                 .for_each(String::clear);
         }
         if let Err(reason) = self.undeclared.prepare(&mut cells) {
-            return Some(Err(LineError { line, reason }));
+            return Some(Err(LineError::new(line, reason)));
         }
         let told = match &self.source {
             Source::Sheet(sheet) => self.columns.line(&cells, |text| sheet.number(text)),
             Source::Parquet(_) => self.columns.line(&cells, |_| None),
         };
-        Some(told.map(|told| (line, told)).map_err(|reason| LineError { line, reason }))
+        Some(told.map(|told| (line, told)).map_err(|reason| LineError::new(line, reason)))
     }
 }
 
@@ -162,7 +162,7 @@ impl Lines {
         match &self.rows {
             Rows::Table(table) => {
                 let of_file = match &table.source {
-                    Source::Sheet(sheet) => sheet.notes(),
+                    Source::Sheet(sheet) => sheet.notes().iter().map(ToString::to_string).collect(),
                     Source::Parquet(rows) => rows.notes(),
                 };
                 table

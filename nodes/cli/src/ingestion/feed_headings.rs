@@ -139,7 +139,7 @@ impl Undeclared {
                     (None, _) => None,
                 };
             let Some(at) = at else { return Ok(()) };
-            words.check_money(heading, at)?;
+            words.check_money(heading, at).map_err(|it| it.to_string())?;
             let column = self.table.columns.get(at).map_or("", |it| it.name);
             match &stated {
                 Some(unit) if recognition::money_unit(heading).is_none() => {
@@ -156,7 +156,8 @@ impl Undeclared {
         for (at, column) in &self.unread {
             let cell = cells.get(*at).map_or("", |it| it.trim());
             if column.doubt((self.kind, Some(table)), &has, cell, self.today).is_some() {
-                return Err(Unread::question(&self.headings[*at], &format!("a column of {table}")));
+                return Err(Unread::question(&self.headings[*at], &format!("a column of {table}"))
+                    .to_string());
             }
         }
         for (at, column, conversion) in &self.recognised {

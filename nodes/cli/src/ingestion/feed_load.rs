@@ -146,7 +146,8 @@ struct Input<'a> {
 }
 
 impl Input<'_> {
-    async fn next_part(&mut self, client: &Client) -> anyhow::Result<Option<Part>> {
+    /// Its references wait for [`KeyWarnings::look_up`].
+    fn next_part(&mut self) -> anyhow::Result<Option<Part>> {
         let Part { rows, places, bad } = self.lines.take(ROWS_PER_REQUEST, BYTES_PER_REQUEST);
         if rows.is_empty() && bad.is_empty() {
             return Ok(None);
@@ -160,7 +161,7 @@ impl Input<'_> {
         let mut part = Part { bad, ..Part::default() };
         for (row, line) in rows.into_iter().zip(places) {
             if let Some(reason) = self.numbering.refusal(&row) {
-                part.bad.push(LineError { line, reason });
+                part.bad.push(LineError::new(line, reason));
             } else {
                 self.parser.add_to(&mut self.keys.checks, line, &row);
                 self.words.observe(&mut self.parser, &row);
@@ -168,7 +169,6 @@ impl Input<'_> {
                 part.places.push(line);
             }
         }
-        self.keys.look_up(client).await?;
         Ok(Some(part))
     }
 
@@ -221,13 +221,17 @@ async fn send(
     let id = complete.begin(client, &options.spec.feed, file).await?;
     let (mut loaded, mut last) = (Loaded::default(), 0);
     let (mut progress, mut all) = (Progress::start(), None);
-    while let Some(part) = input.next_part(client).await.with_context(|| stopped(last))? {
+    let mut next = input.next_part();
+    while let Some(part) = next.with_context(|| stopped(last))? {
+        input.keys.look_up(client).await.with_context(|| stopped(last))?;
         loaded.read(file, &part);
-        if !part.rows.is_empty() {
-            let answer = append(client, &options.spec.feed, part.rows, id)
-                .await
-                .with_context(|| stopped(last))?;
-            loaded.add(file, &part.places, answer);
+        let (client, feed, rows) = (client.clone(), options.spec.feed.clone(), part.rows);
+        let sending = (!rows.is_empty())
+            .then(|| tokio::spawn(async move { append(&client, &feed, rows, id).await }));
+        // The next part is read while the cluster takes this one.
+        next = input.next_part();
+        if let Some(sending) = sending {
+            loaded.add(file, &part.places, sending.await?.with_context(|| stopped(last))?);
         }
         last = part.places.last().copied().unwrap_or(last);
         if progress.is_due() {
@@ -260,7 +264,8 @@ async fn check(
         print_table!(format, for (name, is) in columns.iter() => { column: name, becomes: is, });
     }
     let (mut loaded, mut shown, mut ndjson) = (Loaded::default(), 0, Vec::new());
-    while let Some(part) = input.next_part(client).await? {
+    while let Some(part) = input.next_part()? {
+        input.keys.look_up(client).await?;
         loaded.read(file, &part);
         // The node has to count these as rejected too.
         ndjson.extend(b"unreadable\n".repeat(part.bad.len()));
@@ -274,7 +279,7 @@ async fn check(
                     shown += 1;
                 }
                 Ok(_) => {}
-                Err(reason) => loaded.refused.add(file, &LineError { line: *line, reason }),
+                Err(reason) => loaded.refused.add(file, &LineError::new(*line, reason)),
             }
         }
     }
@@ -320,7 +325,7 @@ impl Loaded {
     fn add(&mut self, file: &Path, places: &[u64], answer: AppendRowsResponse) {
         for each in answer.rejected {
             let line = places.get(each.position as usize).copied().unwrap_or(0);
-            self.refused.add(file, &LineError { line, reason: each.reason });
+            self.refused.add(file, &LineError::new(line, each.reason));
         }
         let sum = &mut self.sum;
         sum.log_index = sum.log_index.max(answer.log_index);

@@ -60,7 +60,7 @@ impl Iterator for ParquetRows {
             && let Err(error) = self.read_batch()
         {
             self.has_failed = true;
-            return Some(Err(LineError { line, reason: format!("{error}; {CUT_OFF}") }));
+            return Some(Err(LineError::new(line, format!("{error}; {CUT_OFF}"))));
         }
         self.ahead.pop_front().map(Ok)
     }

@@ -3,27 +3,35 @@
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::output::print_table;
+use anyhow::Context as _;
 use clap::Subcommand;
 use client::rpc;
 use proto::hearth::{
-    DeclareKindRequest, EventKind, KindList, ListKindsRequest, SetSampleRetentionRequest,
+    DeclareKindRequest, DeclareKindsRequest, EventKind, KindList, ListKindsRequest,
+    RetireKindRequest, SetSampleRetentionRequest,
 };
 use schema::{DeclaredKind, Kinds, Subject};
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KindCommand {
-    /// Adds a kind of event, such as spo2, or changes the range of a declared one
+    /// Adds a kind of event, such as spo2, changes the range of a declared one, or brings back a retired one
     Declare {
         name: String,
         /// The unit of its values; it cannot change later
-        #[arg(long)]
-        unit: String,
+        #[arg(long, required_unless_present = "field")]
+        unit: Option<String>,
         /// Events with a smaller value are rejected
-        #[arg(long, allow_negative_numbers = true)]
-        min: f64,
+        #[arg(long, allow_negative_numbers = true, required_unless_present = "field")]
+        min: Option<f64>,
         /// Events with a larger value are rejected
-        #[arg(long, allow_negative_numbers = true)]
-        max: f64,
+        #[arg(long, allow_negative_numbers = true, required_unless_present = "field")]
+        max: Option<f64>,
+        /// Its events are records with this field: NAME:number, NAME:text, or NAME:resident or NAME:site:TABLE for a key; repeatable
+        #[arg(long, conflicts_with_all = ["unit", "min", "max", "body"])]
+        field: Vec<String>,
         /// Its readings belong to the device's wearer, not to the home; this cannot be undone
         #[arg(long)]
         body: bool,
@@ -31,7 +39,17 @@ pub(crate) enum KindCommand {
         #[arg(long, actor_or_user = "operator")]
         actor: String,
     },
-    /// Lists the event kinds that the cluster accepts
+    /// Declares all kinds of a TOML file at once
+    Push {
+        /// A `[[kind]]` for each, with `name` and either `unit`, `min`, `max` and `body`, or `fields`
+        file: PathBuf,
+        /// Who declares them
+        #[arg(long, actor_or_user = "operator")]
+        actor: String,
+    },
+    /// Refuses further events of a declared kind that no view or rule reads; its history stays
+    Retire { name: String },
+    /// Lists the event kinds of the cluster
     List,
     /// Shows or sets which raw samples of acceleration are kept, and for how long
     Retention {
@@ -45,13 +63,67 @@ pub(crate) enum KindCommand {
     },
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct KindsFile {
+    kind: Vec<FileKind>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct FileKind {
+    name: String,
+    #[serde(default)]
+    unit: String,
+    min: Option<f64>,
+    max: Option<f64>,
+    #[serde(default)]
+    body: bool,
+    #[serde(default)]
+    fields: Vec<String>,
+}
+
+fn read(file: &Path, actor: &str) -> anyhow::Result<DeclareKindsRequest> {
+    let unreadable = || format!("{} cannot be read", file.display());
+    let text = formats::read_text(file, None).with_context(unreadable)?;
+    let listed: KindsFile = toml::from_str(&text).with_context(unreadable)?;
+    let mut kinds = Vec::new();
+    for FileKind { name, unit, min, max, body, fields } in listed.kind {
+        let has_range = min.is_some() && max.is_some();
+        anyhow::ensure!(
+            has_range || !fields.is_empty(),
+            "kind {name} needs min and max, or fields"
+        );
+        let (min, max, actor) = (min.unwrap_or(0.0), max.unwrap_or(0.0), actor.to_owned());
+        kinds.push(DeclareKindRequest { name, unit, min, max, actor, body, fields });
+    }
+    Ok(DeclareKindsRequest { kinds })
+}
+
 pub(crate) async fn run(command: KindCommand, remote: &Remote) -> anyhow::Result<()> {
     let client = remote.client()?;
     match command {
-        KindCommand::Declare { name, unit, min, max, body, actor } => {
-            let request = DeclareKindRequest { name, unit, min, max, actor, body };
+        KindCommand::Declare { name, unit, min, max, field, body, actor } => {
+            let (unit, min, max) =
+                (unit.unwrap_or_default(), min.unwrap_or(0.0), max.unwrap_or(0.0));
+            let request = DeclareKindRequest { name, unit, min, max, actor, body, fields: field };
             let declared = rpc!(client, kinds_client.declare(request));
             let mut kinds = declared.await?.kinds;
+            kinds.retain(|kind| kind.name == request.name);
+            print_kinds(&kinds, remote);
+        }
+        KindCommand::Push { file, actor } => {
+            let request = read(&file, &actor)?;
+            let declared = rpc!(client, kinds_client.declare_many(request));
+            let mut kinds = declared.await?.kinds;
+            let names: BTreeSet<_> = request.kinds.iter().map(|kind| &kind.name).collect();
+            kinds.retain(|kind| names.contains(&kind.name));
+            print_kinds(&kinds, remote);
+        }
+        KindCommand::Retire { name } => {
+            let request = RetireKindRequest { name };
+            let retired = rpc!(client, kinds_client.retire(request));
+            let mut kinds = retired.await?.kinds;
             kinds.retain(|kind| kind.name == request.name);
             print_kinds(&kinds, remote);
         }
@@ -75,15 +147,20 @@ pub(crate) async fn run(command: KindCommand, remote: &Remote) -> anyhow::Result
 
 async fn list(remote: &Remote) -> anyhow::Result<KindList> {
     let client = remote.client()?;
-    let listed = rpc!(client, kinds_client.list(ListKindsRequest {}));
+    let listed = rpc!(client, kinds_client.list(ListKindsRequest::default()));
     Ok(listed.await?)
 }
 
-/// The kinds of the cluster.
+/// The kinds that the cluster accepts.
 pub(crate) async fn fetch(remote: &Remote) -> anyhow::Result<Kinds> {
     let mut kinds = Kinds::default();
-    for EventKind { name, unit, min, max, declared_by: actor, about } in list(remote).await?.kinds {
-        if !actor.is_empty() {
+    for EventKind { name, unit, min, max, declared_by: actor, about, fields, .. } in
+        list(remote).await?.kinds.into_iter().filter(|kind| !kind.retired)
+    {
+        if !fields.is_empty() {
+            let fields = fields.iter().filter_map(|it| it.parse().ok()).collect();
+            kinds.declare_record(DeclaredKind { name, unit, min, max, actor }, fields)?;
+        } else if !actor.is_empty() {
             kinds.declare(DeclaredKind { name: name.clone(), unit, min, max, actor })?;
             if about == Subject::Body.as_str() {
                 kinds.mark_body(&name);
@@ -95,7 +172,9 @@ pub(crate) async fn fetch(remote: &Remote) -> anyhow::Result<Kinds> {
 
 fn print_kinds(kinds: &[EventKind], remote: &Remote) {
     print_table!(remote.format, for kind in kinds.iter() => {
-        kind: kind.name, unit, min, max, declared_by, about,
+        kind: kind.name,
+        unit: if kind.fields.is_empty() { kind.unit.clone() } else { kind.fields.join(" ") },
+        min, max, declared_by, about, retired,
     });
 }
 

@@ -1,5 +1,6 @@
 //! Loading sensor events and department feeds.
 
+pub(crate) mod corrections;
 pub(crate) mod data_check;
 pub(crate) mod dead_letters;
 pub(crate) mod event_file;

@@ -82,7 +82,7 @@ mod tests {
     fn refused(reasons: &[&str]) -> RefusedLines {
         let mut refused = RefusedLines::default();
         for (reason, line) in reasons.iter().zip(1..) {
-            refused.add(Path::new("a"), &LineError { line, reason: (*reason).to_owned() });
+            refused.add(Path::new("a"), &LineError::new(line, *reason));
         }
         refused
     }

@@ -16,7 +16,7 @@ pub(crate) enum SiteCommand {
         /// Such as resident.veteran
         #[arg(value_name = "TABLE.COLUMN")]
         name: String,
-        /// text, integer, number, boolean, date or timestamp
+        /// text, integer, number, boolean, date, timestamp or vector(LENGTH)
         #[arg(long = "type", value_name = "TYPE")]
         value_type: String,
         /// What else files call it; may be repeated
@@ -131,7 +131,7 @@ fn rows_of(table: &SiteTable) -> Vec<Vec<Value>> {
     let columns = table.columns.iter().map(|it| {
         vec![
             json!(table.field(it)),
-            json!(it.kind),
+            json!(schema::site::word_of(&it.kind)),
             json!(it.class),
             json!(it.title),
             json!(it.headings.join(", ")),

@@ -2,6 +2,7 @@
 
 pub(crate) mod model;
 mod model_backtest;
+mod model_labels;
 mod model_mlflow;
 mod model_report;
 mod model_show;

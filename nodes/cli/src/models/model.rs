@@ -1,5 +1,6 @@
 //! `hearth model`.
 
+use super::model_labels::{self, AliasArgs, TagArgs};
 use super::model_report::{self, ReportArgs};
 use super::model_show;
 use crate::alerts::protection::Confirmation;
@@ -10,7 +11,7 @@ use crate::terminal::output::{Failure, print_rows};
 use clap::Subcommand;
 use client::{Client, rpc};
 use models::Package;
-use proto::hearth::{ChangeModelRequest, ListModelsRequest, ModelVersion};
+use proto::hearth::{ChangeModelRequest, ListModelsRequest, ModelVersion, PushRequest};
 use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
@@ -31,7 +32,14 @@ pub(crate) enum ModelCommand {
         /// The Python that loads an MLflow folder without an ONNX flavour, and so runs its code
         #[arg(long, env = "HEARTH_PYTHON", default_value = "python3")]
         python: PathBuf,
+        /// A tag of the version; an MLflow folder also gives `run_id`
+        #[arg(long = "tag", value_name = "KEY=VALUE", value_parser = model_labels::parse_tag)]
+        tags: Vec<(String, String)>,
     },
+    /// Sets or removes tags of a version
+    Tag(TagArgs),
+    /// Points an alias to an approved version; callers can then name it in place of the version
+    Alias(AliasArgs),
     /// Lists model versions and their states
     List,
     /// Shows a model or version: validation results, shadow comparison, card and history
@@ -151,9 +159,20 @@ fn request(
 
 pub(crate) async fn run(command: ModelCommand, remote: &Remote) -> anyhow::Result<()> {
     let step = match command {
-        ModelCommand::Push { path, author, name, version, python } => {
+        ModelCommand::Push { path, author, name, version, python, tags } => {
             let package = read_package(&path, name, &version, &python)?;
-            return push(&package, &author, remote).await;
+            let run = models::read_mlflow_run_id(&path).map(|id| ("run_id".to_owned(), id));
+            let tags = run.into_iter().chain(tags).collect();
+            return push(&package, PushRequest { author, tags, ..Default::default() }, remote)
+                .await;
+        }
+        ModelCommand::Tag(args) => {
+            print_models(&[model_labels::tag(&remote.client()?, args).await?], remote);
+            return Ok(());
+        }
+        ModelCommand::Alias(args) => {
+            print_models(&[model_labels::alias(&remote.client()?, args).await?], remote);
+            return Ok(());
         }
         ModelCommand::List => {
             print_models(&ask("", "", false, remote).await?, remote);
@@ -192,8 +211,8 @@ pub(crate) async fn run(command: ModelCommand, remote: &Remote) -> anyhow::Resul
 }
 
 /// What is missing is said beside the result; a cluster that insists refuses it.
-async fn push(package: &Package, author: &str, remote: &Remote) -> anyhow::Result<()> {
-    let pushed = shipped::push(&remote.client()?, package, author).await?;
+async fn push(package: &Package, head: PushRequest, remote: &Remote) -> anyhow::Result<()> {
+    let pushed = shipped::send(&remote.client()?, package, head).await?;
     let lacks = package.lacks();
     if !lacks.is_empty() {
         eprintln!(
@@ -256,7 +275,7 @@ fn read_package(
     Ok(Package::from_bare_onnx(&name.unwrap_or(stem), version, bytes).map_err(refused)?)
 }
 
-async fn ask(
+pub(super) async fn ask(
     name: &str,
     version: &str,
     detail: bool,

@@ -16,8 +16,9 @@ macro_rules! python_modules {
 /// The converter of the Python package with all that it imports, so that the package need not be installed.
 const CONVERTER: &[(&str, &str)] = python_modules!(
     compare ensemble errors estimators export fitted form formula frames from_catboost from_histogram
-    from_isolation_forest from_lightgbm from_skl2onnx from_xgboost graph logistic measures mlflow_folder newton
-    preprocessing probes score scorecard signature skill table texts thresholds tokenized toml_text verify
+    from_isolation_forest from_lightgbm from_skl2onnx from_torch from_xgboost graph logistic measures mlflow_folder
+    newton preprocessing probes score scorecard signature skill table texts thresholds tokenized toml_text vectors
+    verify
 );
 /// Takes the converter's folder as its first argument.
 const START: &str = "import sys; sys.path.insert(0, sys.argv[1]); \

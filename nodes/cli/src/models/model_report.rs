@@ -37,7 +37,12 @@ pub(crate) struct ReportArgs {
 pub(crate) async fn run(asked: ReportArgs, remote: &Remote) -> anyhow::Result<()> {
     let (name, version) = (&asked.name, asked.version.as_deref());
     let model = schema::sql::literal(name);
-    let only = version.map(|it| format!(" AND version = {}", schema::sql::literal(it)));
+    // The node says which version an alias names.
+    let named = match version {
+        Some(version) => super::model::ask(name, version, false, remote).await?.pop(),
+        None => None,
+    };
+    let only = named.map(|it| format!(" AND version = {}", schema::sql::literal(&it.version)));
     let newest = format!(
         "SELECT arg_max(version, seq) FROM decision_outcome WHERE model = {model}{}",
         only.unwrap_or_default()
@@ -110,7 +115,7 @@ fn sql(name: &str, version: &str) -> String {
     let of_version = format!("model = {name} AND version = {version}");
     format!(
         "WITH told AS (SELECT entity, scored_ts, arg_max(score, seq) AS score, arg_max(observed, seq) AS observed \
-         FROM decision_outcome WHERE {of_version} GROUP BY entity, scored_ts) \
+         FROM decision_outcome WHERE {of_version} GROUP BY entity, scored_ts, request_id, row_index) \
          SELECT concat_ws(',', t.score, t.observed, coalesce(r.sex, ''), coalesce(r.living, ''), \
          CASE WHEN r.age < 60 THEN 'below 60' WHEN r.age < 70 THEN '60 to 69' WHEN r.age < 80 THEN '70 to 79' \
          WHEN r.age >= 80 THEN '80 on' ELSE '' END) AS line \

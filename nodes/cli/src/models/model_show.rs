@@ -4,7 +4,7 @@ use crate::terminal::output::{Format, print_rows, time_text};
 use proto::hearth::{ModelChange, ModelOnNode, ModelShadow, ModelVersion};
 use serde_json::{Value, json};
 
-pub(crate) const HEADINGS: [&str; 15] = [
+pub(crate) const HEADINGS: [&str; 17] = [
     "model",
     "version",
     "state",
@@ -20,6 +20,8 @@ pub(crate) const HEADINGS: [&str; 15] = [
     "model_sha256",
     "reason",
     "feeds",
+    "aliases",
+    "tags",
 ];
 
 pub(crate) fn rows(models: &[ModelVersion]) -> Vec<Vec<Value>> {
@@ -32,6 +34,8 @@ fn row(model: &ModelVersion) -> Vec<Value> {
     let reasons = [&not_compared, &model.reason, &model.state_reason];
     let reasons: Vec<&str> =
         reasons.into_iter().map(String::as_str).filter(|each| !each.is_empty()).collect();
+    let mut tags: Vec<_> = model.tags.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    tags.sort();
     vec![
         json!(model.name),
         json!(model.version),
@@ -48,6 +52,8 @@ fn row(model: &ModelVersion) -> Vec<Value> {
         json!(schema::hex::encode(&model.model_sha256)),
         json!(reasons.join("; ")),
         json!(model.feeds.join(" ")),
+        json!(model.aliases.join(" ")),
+        json!(tags.join(", ")),
     ]
 }
 

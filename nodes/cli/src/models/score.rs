@@ -52,6 +52,12 @@ pub(crate) struct ScoreArgs {
     /// NAME=NUMBER, a value that the view takes from the call; may be given several times
     #[arg(long = "request", value_parser = request_value)]
     request: Vec<(String, f64)>,
+    /// NAME=KEY, the key of another entity that the view reads; may be given several times
+    #[arg(long, value_parser = other_key, conflicts_with = "file")]
+    key: Vec<(String, String)>,
+    /// Your own id of the request, by which an outcome can name it
+    #[arg(long, default_value = "", conflicts_with = "file")]
+    request_id: String,
     #[command(flatten)]
     remote: Remote,
 }
@@ -73,9 +79,11 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         record: args.record,
         purpose: args.purpose,
         reviewer: args.reviewer,
+        keys: args.key.into_iter().collect(),
         priority: args.priority,
         readings: args.readings,
         request: args.request.into_iter().collect(),
+        request_id: args.request_id,
     };
     let client = match args.min_log_index {
         0 => args.remote.linearizable_client()?,
@@ -84,6 +92,12 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
     let answer = rpc!(client, scores_client.score(request)).await?;
     if args.remote.format == Format::Json {
         println!("{}", messages::score(&answer));
+        return Ok(());
+    }
+    if !answer.vector.is_empty() {
+        print_table!(args.remote.format, answer => {
+            entity, model, version, vector: schema::site::vector::to_text(&answer.vector),
+        });
         return Ok(());
     }
     print_table!(args.remote.format, answer => {
@@ -109,6 +123,11 @@ pub(crate) async fn run(args: ScoreArgs) -> anyhow::Result<()> {
         print_readings(&answer, args.remote.format);
     }
     Ok(())
+}
+
+fn other_key(text: &str) -> Result<(String, String), String> {
+    let (name, key) = text.split_once('=').ok_or("write NAME=KEY")?;
+    Ok((name.to_owned(), key.to_owned()))
 }
 
 fn request_value(text: &str) -> Result<(String, f64), String> {

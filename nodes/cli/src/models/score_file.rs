@@ -50,19 +50,22 @@ async fn score(remote: &Remote, model: &str, file: &Path, out: &Path) -> anyhow:
             file.display()
         );
     }
-    let schema = output_schema(&input.schema);
+    let schema = output_schema(&input.schema, plan.gives_vector);
     let mut output = TableOutput::create(out, &schema, remote.format)?;
     let (mut progress, mut failed, mut first_failure) = (Progress::start(), 0, None);
     while let Some(batch) = input.next_batch()? {
         let predictions =
             scorer.score(cells(&input, &batch, &plan)?, plan.rows_max as usize).await?;
-        for (row, line) in
-            predictions.iter().zip(&batch.lines).filter(|(row, _)| row.score.is_none())
+        for (row, line) in predictions
+            .iter()
+            .zip(&batch.lines)
+            .filter(|(row, _)| row.score.is_none() && row.vector.is_empty())
         {
             failed += 1;
             first_failure.get_or_insert_with(|| format!("{}: {}", input.place(*line), row.error));
         }
-        let columns = [batch.data.columns(), Prediction::columns(&predictions).columns()].concat();
+        let added = Prediction::added_columns(&predictions, plan.gives_vector);
+        let columns = [batch.data.columns(), added.columns()].concat();
         output.write(RecordBatch::try_new(Arc::clone(&schema), columns)?)?;
         if progress.is_due() {
             progress.say(&format!("{} rows", input.rows_read), (input.rows_read, input.rows_total));
@@ -97,10 +100,10 @@ async fn likely_headings(client: &Client, model: &str) -> Vec<String> {
 }
 
 /// The input's columns, then those of the prediction. A name that is taken gets a number, as in SQL.
-fn output_schema(input: &Schema) -> SchemaRef {
+fn output_schema(input: &Schema, gives_vector: bool) -> SchemaRef {
     let mut fields: Vec<Field> =
         input.fields().iter().map(|field| field.as_ref().clone()).collect();
-    for added in Prediction::columns(&[]).fields() {
+    for added in Prediction::added_columns(&[], gives_vector).fields() {
         let (mut name, mut number) = (added.name().clone(), 0);
         while fields.iter().any(|field| field.name().eq_ignore_ascii_case(&name)) {
             number += 1;
@@ -161,6 +164,7 @@ impl Scorer<'_> {
         }
         let own = |proto::hearth::Prediction {
                        score,
+                       vector,
                        band,
                        version,
                        overridden,
@@ -170,7 +174,17 @@ impl Scorer<'_> {
                        coverage,
                        ..
                    }| {
-            Prediction { score, band, version, overridden, defaulted, error, departed, coverage }
+            Prediction {
+                score,
+                vector,
+                band,
+                version,
+                overridden,
+                defaulted,
+                error,
+                departed,
+                coverage,
+            }
         };
         Ok(predictions.into_iter().map(own).collect())
     }

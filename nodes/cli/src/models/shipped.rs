@@ -133,21 +133,22 @@ pub(crate) async fn versions(client: &Client, name: &str) -> anyhow::Result<Vec<
     Ok(listed.models)
 }
 
-/// Sends a package in parts.
 pub(crate) async fn push(
     client: &Client,
     package: &Package,
     author: &str,
 ) -> anyhow::Result<ModelVersion> {
-    let bytes = package.to_bytes();
-    let parts: Vec<PushRequest> = bytes
-        .chunks(CHUNK_BYTES)
-        .map(|chunk| PushRequest {
-            author: author.to_owned(),
-            chunk: chunk.to_vec(),
-            ..PushRequest::default()
-        })
-        .collect();
+    send(client, package, PushRequest { author: author.to_owned(), ..PushRequest::default() }).await
+}
+
+/// Sends a package in parts, each with the other fields of `head`.
+pub(super) async fn send(
+    client: &Client,
+    package: &Package,
+    head: PushRequest,
+) -> anyhow::Result<ModelVersion> {
+    let part = |chunk: &[u8]| PushRequest { chunk: chunk.to_vec(), ..head.clone() };
+    let parts: Vec<_> = package.to_bytes().chunks(CHUNK_BYTES).map(part).collect();
     let pushed =
         client
             .call_within(PUSHED_WITHIN, |channel| {

@@ -37,7 +37,7 @@ pub(crate) struct TrainArgs {
     /// The model's version
     #[arg(long, default_value = "1")]
     pub(crate) version: String,
-    /// A feature view of the cluster whose row the model reads; the columns must be its features
+    /// The feature view whose row the model reads, as NAME or NAME@VERSION; the columns must be its features
     #[arg(long, default_value = "")]
     pub(crate) view: String,
     /// The entity type of the rows; by default the view's
@@ -64,7 +64,7 @@ pub(crate) struct TrainArgs {
     #[arg(long)]
     pub(crate) out: PathBuf,
     #[command(flatten)]
-    remote: Remote,
+    pub(super) remote: Remote,
 }
 
 /// What can be set about a family.
@@ -141,6 +141,8 @@ pub(crate) struct Trained {
     pub(crate) no_skill: Option<String>,
     pub(crate) log_index: u64,
     pub(crate) coverage: train_coverage::Coverage,
+    /// The text that binds the model to one version of its view.
+    pub(crate) view: Option<String>,
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "it stands where an error is mapped")]
@@ -177,12 +179,7 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
         train_table::without_keys(&mut answer);
     }
     let table = train_table::of(&answer, args.family, &args.label)?;
-    if !args.view.is_empty() {
-        let view = train_view::find(&args.remote, &args.view, table.names()).await?;
-        if args.entity.is_empty() {
-            args.entity = view.entity;
-        }
-    }
+    let view = train_view::settle(&mut args, table.names()).await?;
     let coverage = train_coverage::of(&args.remote, call.as_deref(), &table).await?;
     let (train, test) = if args.holdout > 0.0 {
         table.split(args.holdout, args.seed).map_err(refused)?
@@ -192,7 +189,7 @@ pub(crate) async fn run(mut args: TrainArgs) -> anyhow::Result<()> {
     let model = models::fit(args.family, &train, &args.settings()).map_err(refused)?;
     let measures = models::measure(&model, &test).map_err(refused)?;
     let no_skill = models::lack_of_skill(&measures, &test);
-    let trained = Trained { model, train, test, measures, no_skill, log_index, coverage };
+    let trained = Trained { model, train, test, measures, no_skill, log_index, coverage, view };
     train_package::write(&args, &trained)?;
     let measured = if args.holdout > 0.0 { "held out" } else { "the training rows themselves" };
     println!(

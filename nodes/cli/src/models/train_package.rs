@@ -27,8 +27,9 @@ pub(crate) fn write(args: &TrainArgs, trained: &Trained) -> anyhow::Result<()> {
         ("golden.csv", golden.into_bytes()),
         ("card.md", card(args, trained).into_bytes()),
     ];
-    let files = files.map(|(name, content)| (name.to_owned(), content));
-    let package = models::Package::from_files(files.into_iter().collect()).map_err(refused)?;
+    let view = trained.view.clone().map(|text| (models::VIEW, text.into_bytes()));
+    let files = files.into_iter().chain(view).map(|(name, content)| (name.to_owned(), content));
+    let package = models::Package::from_files(files.collect()).map_err(refused)?;
     package.write_dir(&args.out).map_err(refused)?;
     Ok(())
 }
@@ -95,7 +96,7 @@ fn golden(model: &LinfaModel, trained: &Trained) -> Result<(String, f64), Failur
 }
 
 fn card(args: &TrainArgs, trained: &Trained) -> String {
-    let Trained { model, train, test, measures, no_skill, log_index, coverage } = trained;
+    let Trained { model, train, test, measures, no_skill, log_index, coverage, .. } = trained;
     let mut text = format!("# {} {}\n\n", args.name, args.version);
     let intended = match args.intended_use.as_str() {
         "" => {

@@ -1,24 +1,50 @@
 //! The feature view that a model is trained for, as the cluster has it.
 
+use super::train::TrainArgs;
 use crate::args::Remote;
 use crate::terminal::output::Failure;
 use client::rpc;
-use proto::hearth::{ListViewsRequest, View};
+use proto::hearth::{GetViewRequest, ListViewsRequest, View};
 
-/// The newest version in force that has these features, in this order: the one that a model is bound to
-/// when it is pushed.
-pub(crate) async fn find(remote: &Remote, name: &str, columns: &[String]) -> anyhow::Result<View> {
+/// Puts the view's bare name and its entity into the arguments. Returns its text if the package is to contain it.
+pub(crate) async fn settle(
+    args: &mut TrainArgs,
+    columns: &[String],
+) -> anyhow::Result<Option<String>> {
+    if args.view.is_empty() {
+        return Ok(None);
+    }
+    let View { name, version, entity, .. } = find(&args.remote, &args.view, columns).await?;
+    if args.entity.is_empty() {
+        args.entity = entity;
+    }
+    // The file of an earlier run would bind the model to another version.
+    let is_pinned = args.view != name || args.out.join(models::VIEW).exists();
+    args.view.clone_from(&name);
+    if !is_pinned {
+        return Ok(None);
+    }
+    let request = GetViewRequest { name, version };
+    Ok(Some(rpc!(args.remote.client()?, views_client.get(request)).await?.text))
+}
+
+/// A version in force of `NAME` or `NAME@VERSION` that has these features, in this order. The current one goes first.
+async fn find(remote: &Remote, named: &str, columns: &[String]) -> anyhow::Result<View> {
+    let (name, version) = named.split_once('@').unwrap_or((named, ""));
     let request = ListViewsRequest { name: name.to_owned() };
-    let listed = rpc!(remote.client()?, views_client.list(request)).await?;
-    let mut in_force: Vec<View> =
-        listed.views.into_iter().filter(|view| view.state != "retired").collect();
-    in_force.sort_by_key(|view| std::cmp::Reverse(view.version));
+    let mut in_force = rpc!(remote.client()?, views_client.list(request)).await?.views;
+    in_force.retain(|view| {
+        view.state != "retired" && (version.is_empty() || view.version.to_string() == version)
+    });
+    in_force.sort_by_key(|view| std::cmp::Reverse((view.state == "current", view.version)));
     let is_of = |view: &View| view.features.iter().map(|each| &each.name).eq(columns);
     match in_force.iter().position(is_of) {
         Some(at) => Ok(in_force.swap_remove(at)),
         None => Err(Failure::refused(match in_force.first() {
             Some(newest) => difference(newest, columns),
-            None => format!("no version of view {name} is in force: see `hearth view list {name}`"),
+            None => {
+                format!("no version of view {named} is in force: see `hearth view list {name}`")
+            }
         })
         .into()),
     }

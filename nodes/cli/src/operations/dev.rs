@@ -146,6 +146,14 @@ impl DevCluster {
         std::fs::create_dir_all(&args.dir)
             .with_context(|| format!("{} cannot be made", args.dir.display()))?;
         let dir = args.dir.canonicalize()?;
+        let stored = (1..=NODES_MAX).filter(|id| dir.join(format!("node{id}")).is_dir()).count();
+        if usize::from(args.nodes) * 2 <= stored {
+            let folder = args.dir.display();
+            return Err(Failure::usage(format!(
+                "{folder} has a cluster of {stored} nodes: start it with --nodes {stored}, or choose another --dir"
+            ))
+            .into());
+        }
         let members = (1..=args.nodes)
             .map(|id| member(args.base_port, id))
             .collect::<anyhow::Result<Vec<_>>>()?;

@@ -96,7 +96,7 @@ struct NodeArgs {
     options: RestoreArgs,
 }
 
-fn parse_time(text: &str) -> Result<i64, &'static str> {
+pub(crate) fn parse_time(text: &str) -> Result<i64, &'static str> {
     let time = chrono::DateTime::parse_from_rfc3339(text);
     time.map(|time| time.timestamp_micros()).map_err(|_| "write it as 2026-11-22T03:15:00+08:00")
 }

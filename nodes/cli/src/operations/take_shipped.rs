@@ -7,9 +7,10 @@ use crate::ignored_options::ActorOption as _;
 use crate::models::shipped;
 use crate::terminal::output::{Failure, print_rows};
 use client::{Client, ClientError};
+use proto::error_code::ErrorCode;
 use proto::hearth::{ChangeModelRequest, PushRulesRequest};
 use serde_json::json;
-use tonic::Code;
+use tonic::{Code, Status};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct TakeArgs {
@@ -80,28 +81,50 @@ async fn settle(client: &Client, item: &Item, args: &TakeArgs) -> (&'static str,
         _ if args.dry_run => return ("would take", item.content.clone()),
         _ => {}
     }
-    let mut step =
-        if name == RULES { "push them (duty_manager)" } else { "push it (data_scientist)" };
+    let mut step = if name == RULES { Step::PushRules } else { Step::PushModel };
     let Err(error) = take(client, &item.offer, args, &mut step).await else {
         return ("taken", item.content.clone());
     };
     match error.downcast_ref() {
-        Some(ClientError::Refused(status))
-            if status.code() == Code::PermissionDenied
-                || status.message().contains("another person must approve") =>
-        {
-            ("waiting", format!("another person must {step}, by the same command"))
+        Some(ClientError::Refused(status)) if step.needs_another_person(status) => {
+            ("waiting", format!("another person must {}, by the same command", step.instruction()))
         }
         _ => (FAILED, format!("{error:#}")),
     }
 }
 
-/// Does the steps that are left. After a failure, `step` says which one it was and whose role it is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Step {
+    PushRules,
+    PushModel,
+    Approve,
+    Activate,
+}
+
+impl Step {
+    fn instruction(self) -> &'static str {
+        match self {
+            Self::PushRules => "push them (duty_manager)",
+            Self::PushModel => "push it (data_scientist)",
+            Self::Approve => "approve and activate it (model_officer)",
+            Self::Activate => "activate it (model_officer)",
+        }
+    }
+
+    /// A shipped version that the nodes have validated is refused only to whoever pushed it.
+    fn needs_another_person(self, refusal: &Status) -> bool {
+        refusal.code() == Code::PermissionDenied
+            || (self == Self::Approve
+                && ErrorCode::of(refusal) == Some(ErrorCode::ModelStepRefused))
+    }
+}
+
+/// Does the steps that are left. After a failure, `step` says which one it was.
 async fn take(
     client: &Client,
     offer: &Offer,
     args: &TakeArgs,
-    step: &mut &str,
+    step: &mut Step,
 ) -> anyhow::Result<()> {
     let TakeArgs { actor, confirmation, .. } = args;
     match offer {
@@ -121,10 +144,11 @@ async fn take(
                 }
                 _ => shipped::push(client, package, actor).await?,
             };
-            *step = "approve and activate it (model_officer)";
             if version.state == "validated" {
+                *step = Step::Approve;
                 shipped::change(client, &version, "approve", actor).await?;
             }
+            *step = Step::Activate;
             let activate = shipped::step(&version, "activate", actor);
             let request = ChangeModelRequest { accept_uncovered: confirmation.yes, ..activate };
             crate::models::model::change(client, &request).await.map(drop)

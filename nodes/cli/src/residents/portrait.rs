@@ -1,4 +1,4 @@
-//! `hearth portrait`: one resident as data, or as a sheet to read and print.
+//! `hearth portrait`: one resident as data or as a sheet to read and print, or the sheets of a list.
 
 use crate::analytics::report::write;
 use crate::analytics::sql;
@@ -10,17 +10,25 @@ use clap::{Args, ValueEnum};
 use client::rpc;
 use client::{Client, people_client};
 use portrait::{LISTED_MAX, Sheet};
-use proto::hearth::{FindPeopleRequest, GetPortraitRequest, Person, PersonHome};
+use proto::hearth::{
+    FindPeopleRequest, GetPortraitRequest, Person, PersonHome, PrintPortraitsRequest,
+};
 use reports::Language;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const PRINTED_WITHIN: Duration = Duration::from_mins(5);
 
 #[derive(Debug, Args)]
 pub(crate) struct PortraitArgs {
     /// The key of a resident, a home or a device; or what is known of somebody: a name, a citizen number, a
     /// telephone, an address
-    #[arg(required = true, num_args = 1..)]
+    #[arg(required_unless_present = "list", num_args = 1..)]
     resident: Vec<String>,
+    /// With --as pdf: a file with up to 1,000 residents' keys, one a line, - for standard input. Each gets a page
+    #[arg(long, value_name = "FILE", conflicts_with = "resident", requires = "form")]
+    list: Option<PathBuf>,
     /// Renders a printable sheet instead of the raw data
     #[arg(long = "as", value_name = "FORM")]
     form: Option<Form>,
@@ -45,7 +53,14 @@ enum Form {
 }
 
 pub(crate) async fn run(args: PortraitArgs) -> anyhow::Result<()> {
-    let PortraitArgs { resident, form, language, out, limit, remote } = args;
+    let PortraitArgs { resident, list, form, language, out, limit, remote } = args;
+    if let Some(list) = list {
+        if form != Some(Form::Pdf) {
+            return Err(Failure::refused("--list makes one PDF: pass --as pdf").into());
+        }
+        let request = PrintPortraitsRequest { resident_keys: keys_in(&list)?, language };
+        return write(&out, &printed(&remote.linearizable_client()?, &request).await?);
+    }
     let language: Language = language.parse()?;
     let client = remote.linearizable_client()?;
     let Person { resident_key: key, home, .. } =
@@ -63,6 +78,32 @@ pub(crate) async fn run(args: PortraitArgs) -> anyhow::Result<()> {
         Form::Text => sheet.text().into_bytes(),
     };
     write(&out, &bytes)
+}
+
+/// The first line may be the heading of `hearth sql --format csv`.
+fn keys_in(list: &Path) -> anyhow::Result<Vec<String>> {
+    let text = if list == Path::new("-") {
+        std::io::read_to_string(std::io::stdin())
+    } else {
+        std::fs::read_to_string(list)
+    };
+    let text = text.map_err(|error| Failure::refused(format!("{}: {error}", list.display())))?;
+    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
+    let keys = lines.filter(|line| !line.is_empty()).skip_while(|line| *line == "resident_key");
+    Ok(keys.map(str::to_owned).collect())
+}
+
+async fn printed(client: &Client, request: &PrintPortraitsRequest) -> anyhow::Result<Vec<u8>> {
+    let mut parts = rpc!(client, people_client.print_portraits(request), PRINTED_WITHIN).await?;
+    let (mut bytes, mut left_out) = (Vec::new(), 0);
+    while let Some(part) = parts.message().await? {
+        bytes.extend(part.data);
+        left_out += part.left_out;
+    }
+    if left_out > 0 {
+        eprintln!("{left_out} of the list are unknown or not yours to see, and have no page");
+    }
+    Ok(bytes)
 }
 
 pub(crate) async fn sheet(client: &Client, key: &str, language: Language) -> anyhow::Result<Sheet> {

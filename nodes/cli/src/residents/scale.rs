@@ -8,8 +8,9 @@ use clap::{Args, Subcommand};
 use formats::cell::cell_of;
 use formats::cell_text;
 use formats::{LineError, Opening, Sheet};
+use schema::dictionary::Language;
 use schema::dictionary::column_of;
-use schema::scales::{Answers, Language, Outcome, Question, Scale};
+use schema::scales::{Answers, Outcome, Question, Scale};
 use schema::table::{Cell, Table};
 use schema::{civil, scales};
 use serde_json::{Value, json};
@@ -75,9 +76,9 @@ pub(crate) fn run(args: &ScaleArgs) -> anyhow::Result<()> {
             print_table!(args.format, for scale in scales::all().iter() => {
                 scale: scale.id,
                 register,
-                title: language.of(&scale.name),
+                title: scale.name.of(language),
                 questions: scale.questions().count(),
-                for: language.of(&scale.whom),
+                for: scale.whom.of(language),
             });
         }
         ScaleCommand::Show { id } => print!("{}", scales::find(id)?.sheet(language)),
@@ -120,7 +121,7 @@ fn print_outcome(outcome: &Outcome<'_>, language: Language, format: Format) {
     let ids = |question: &&Question| json!(question.id);
     if format == Format::Json {
         let levels = outcome.bands.iter().map(|band| {
-            json!({ "level": language.of(&band.name), "then": language.of(&band.then),
+            json!({ "level": band.name.of(language), "then": band.then.of(language),
                     "ability": band.ability })
         });
         let shown = json!({
@@ -135,11 +136,11 @@ fn print_outcome(outcome: &Outcome<'_>, language: Language, format: Format) {
     let mut rows = vec![vec![json!("points"), json!(points)]];
     let what = if outcome.bands.len() == 1 { "level" } else { "possible" };
     for band in &outcome.bands {
-        let level = format!("{}: {}", language.of(&band.name), language.of(&band.then));
+        let level = format!("{}: {}", band.name.of(language), band.then.of(language));
         rows.push(vec![json!(what), json!(level)]);
     }
     for (what, open) in [("still decides", &outcome.deciding), ("missing", &outcome.missing)] {
-        let titles: Vec<&str> = open.iter().map(|question| language.of(&question.name)).collect();
+        let titles: Vec<&str> = open.iter().map(|question| question.name.of(language)).collect();
         if !titles.is_empty() {
             rows.push(vec![json!(what), json!(titles.join(", "))]);
         }
@@ -176,7 +177,7 @@ fn score_table(
     for row in sheet.by_ref() {
         all += 1;
         let scored = row.and_then(|(line, cells)| {
-            reading.row(scale, &cells).map_err(|reason| LineError { line, reason })
+            reading.row(scale, &cells).map_err(|reason| LineError::new(line, reason))
         });
         match scored {
             Ok(row) => rows.push(row),
@@ -204,7 +205,8 @@ impl Reading {
                     answers.give_at(*at, text).map_err(|error| error.to_string())?;
                 }
                 Becomes::Cell(at) => {
-                    row[*at] = cell_of(self.register, *at, &json!(text), &schema::Zone::UTC)?;
+                    row[*at] = cell_of(self.register, *at, &json!(text), &schema::Zone::UTC)
+                        .map_err(|said| said.to_string())?;
                 }
                 Becomes::Nothing => {}
             }

@@ -1,11 +1,11 @@
 //! Benefits in the demo: one is granted and paid, and a policy, an application and a batch are left to the visitor.
 
-use crate::subsidies::policy_texts::yuan;
 use client::{Client, rpc};
 use proto::hearth::{
     ChangePolicyRequest, MatchRequest, PushPolicyRequest, ReadBatchFileRequest, StepClaimRequest,
     StepPayoutRequest,
 };
+use schema::money::yuan;
 use std::path::Path;
 
 /// The simulated district's help with meals for people of 80 and more who live alone.

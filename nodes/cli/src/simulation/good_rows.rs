@@ -42,7 +42,7 @@ pub(super) async fn load_good_rows(
             }
             Err(error) if rows <= 1 => {
                 let reason = error.to_string().replace("row 0: ", "");
-                refused.add(file, &LineError { line, reason });
+                refused.add(file, &LineError::new(line, reason));
             }
             Err(_) => {
                 let half = rows / 2;

@@ -262,7 +262,7 @@ async fn load_events(
         loaded.sent.count(&answer);
         let rejected = answer.rejected.into_iter().map(|it| LineError {
             line: part.lines.get(it.position as usize).copied().unwrap_or(0),
-            reason: it.reason,
+            reason: it.reason.into(),
         });
         for error in part.bad.into_iter().chain(rejected) {
             loaded.refused.add(file, &error);
@@ -308,7 +308,7 @@ fn batches(file: &Path) -> anyhow::Result<impl Iterator<Item = Part>> {
                             part.events.push(as_history(event, &built_in));
                             part.lines.push(line);
                         }
-                        Err(reason) => part.bad.push(LineError { line, reason }),
+                        Err(reason) => part.bad.push(LineError::new(line, reason)),
                     }
                 }
                 Err(error) => part.bad.push(error),

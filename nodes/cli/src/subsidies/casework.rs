@@ -1,7 +1,6 @@
 //! `hearth claim`: one application in full, documents, postings and grants in bulk.
 
 use super::claim::send;
-use super::policy_texts::yuan;
 use crate::analytics::report::write;
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
@@ -12,6 +11,7 @@ use proto::hearth::{
     ClaimDetails, GetClaimRequest, GetPostingRequest, GrantManyRequest, ReadDocumentRequest,
     StepClaimRequest,
 };
+use schema::money::yuan;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

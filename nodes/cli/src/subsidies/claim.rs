@@ -1,6 +1,5 @@
 //! `hearth claim`: applications for subsidies, decisions, and the letters about them.
 
-use super::policy_texts::yuan;
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::terminal::hidden::shown;
@@ -11,6 +10,7 @@ use clap::{Args, Subcommand};
 use client::rpc;
 use client::{Client, subsidies_client};
 use proto::hearth::{ListClaimsRequest, StepClaimRequest, SubsidyClaim};
+use schema::money::yuan;
 use std::path::Path;
 
 #[derive(Debug, Subcommand)]

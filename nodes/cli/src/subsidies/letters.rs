@@ -1,6 +1,5 @@
 //! The commands of `hearth claim` that print letters and replay decisions.
 
-use super::policy_texts::yuan;
 use crate::analytics::report::write;
 use crate::args::Remote;
 use crate::terminal::output::Failure;
@@ -8,6 +7,7 @@ use crate::terminal::output::print_table;
 use clap::{Args, Subcommand};
 use client::rpc;
 use proto::hearth::{CheckDecisionRequest, DecisionCheck, GetPaperRequest, PrintLettersRequest};
+use schema::money::yuan;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

@@ -3,7 +3,6 @@
 use super::casework::TABLE_MIB_MAX;
 use super::claim::fen;
 use super::payout_lists::{ListArgs, list, print, review};
-use super::policy_texts::yuan;
 use crate::args::Remote;
 use crate::ignored_options::{self, ActorOption as _};
 use crate::terminal::output::{Failure, Format};
@@ -16,6 +15,7 @@ use proto::hearth::{
     StepPayoutResponse,
 };
 use replica::clock::now_us;
+use schema::money::yuan;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 

@@ -1,12 +1,12 @@
 //! `hearth payout list` and `hearth payout review`.
 
-use super::policy_texts::yuan;
 use crate::terminal::output::Format;
 use crate::terminal::output::print_table;
 use clap::Args;
 use client::Client;
 use client::rpc;
 use proto::hearth::{BatchReview, ListBatchesRequest, PayoutBatch, ReviewBatchRequest};
+use schema::money::yuan;
 use std::io::IsTerminal as _;
 
 #[derive(Clone, Copy, Debug, Default, Args)]

@@ -83,7 +83,7 @@ pub(crate) async fn run(command: PolicyCommand, remote: &Remote) -> anyhow::Resu
     Ok(())
 }
 
-fn read(file: &Path) -> Result<String, Failure> {
+pub(super) fn read(file: &Path) -> Result<String, Failure> {
     formats::read_text(file, None).map_err(|error| Failure::refused(error.to_string()))
 }
 

@@ -1,5 +1,6 @@
 //! `hearth policy` on a cluster: texts that are pushed and approved, who matches them, and what one would cost.
 
+use super::policy::read;
 use crate::args::Remote;
 use crate::ignored_options::ActorOption as _;
 use crate::residents::portrait;
@@ -15,6 +16,7 @@ use proto::hearth::{
     ChangePolicyRequest, CountTakeUpRequest, ListPoliciesRequest, MatchRequest, PolicyMatch,
     PolicyText, PushPolicyRequest, TryPolicyRequest,
 };
+use schema::money::yuan;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
@@ -104,10 +106,6 @@ pub(crate) async fn text(policy: &str, remote: &Remote) -> anyhow::Result<String
     let known = listed(&remote.client()?, asked).await?;
     let in_force = known.iter().find(|text| text.state == "in_force").or(known.first());
     Ok(in_force.map_or_default(|text| text.text.clone()))
-}
-
-fn read(file: &Path) -> Result<String, Failure> {
-    formats::read_text(file, None).map_err(|error| Failure::refused(error.to_string()))
 }
 
 async fn push(client: &Client, files: &[PathBuf], author: &str) -> anyhow::Result<()> {
@@ -227,12 +225,6 @@ async fn matches(client: &Client, args: MatchArgs, remote: &Remote) -> anyhow::R
         reasons: shown(&one.hidden, "reasons", one.reasons.join("; ")),
     });
     Ok(())
-}
-
-/// Fen as people write money.
-pub(crate) fn yuan(fen: i64) -> String {
-    let sign = if fen < 0 { "-" } else { "" };
-    format!("{sign}{}.{:02}", fen.unsigned_abs() / 100, fen.unsigned_abs() % 100)
 }
 
 async fn trial(client: &Client, file: &Path, month: String, remote: &Remote) -> anyhow::Result<()> {

@@ -1,8 +1,8 @@
 //! What a trial of a policy found, as a page of text.
 
-use super::policy_texts::yuan;
 use crate::args::Remote;
 use crate::terminal::output::{Format, print_rows};
+use schema::money::yuan;
 use serde_json::{Value, json};
 
 /// Cliffs that are listed.

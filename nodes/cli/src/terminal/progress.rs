@@ -1,6 +1,7 @@
 //! How far a long command has come: a word every few seconds on a terminal, every half minute in a log.
 
 use std::io::IsTerminal as _;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 const ON_A_TERMINAL: Duration = Duration::from_secs(5);
@@ -28,6 +29,13 @@ impl Progress {
     /// Whether a word is due: what it takes to say it need not be known before.
     pub(crate) fn is_due(&self) -> bool {
         self.last.elapsed() >= self.every
+    }
+
+    /// Says how far a file has been read, if a word is due.
+    pub(crate) fn at_line(&mut self, file: &Path, line: u64, lines: Option<u64>) {
+        if self.is_due() {
+            self.say(&format!("{}: {line} lines", file.display()), (line, lines.unwrap_or(0)));
+        }
     }
 
     /// Says what is done and, where it is known how much there is in all, its share and the time left.

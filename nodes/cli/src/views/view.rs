@@ -6,13 +6,15 @@ use crate::terminal::output::{Failure, Format, print_rows, print_table};
 use crate::views::backfill::progress_line;
 use clap::Subcommand;
 use client::rpc;
-use proto::hearth::{GetViewRequest, ListViewsRequest, PushViewRequest, RetireViewRequest, View};
+use proto::hearth::{
+    ActivateViewRequest, GetViewRequest, ListViewsRequest, PushViewRequest, RetireViewRequest, View,
+};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ViewCommand {
-    /// Activates a feature view from a TOML file on every node
+    /// Registers a feature view from a TOML file on every node; a later version waits for `activate`
     Push {
         file: PathBuf,
         /// Who pushes
@@ -24,8 +26,19 @@ pub(crate) enum ViewCommand {
     /// Shows a view's features and since when each is complete; --format json adds its definition
     Show {
         name: String,
-        /// The version; by default the newest active one
+        /// The version; by default the current one
         version: Option<u32>,
+    },
+    /// Makes a version the one that the view's name means; its author cannot be the first to do so
+    Activate {
+        name: String,
+        version: u32,
+        /// Who acts
+        #[arg(long, actor_or_user = "operator")]
+        actor: String,
+        /// The reason, which is recorded in the table view_activation.
+        #[arg(long, default_value = "")]
+        reason: String,
     },
     /// Retires a version of a view
     Retire {
@@ -48,9 +61,15 @@ pub(crate) async fn run(command: ViewCommand, remote: &Remote) -> anyhow::Result
             for note in [&pushed.memory, &pushed.warning].into_iter().filter(|it| !it.is_empty()) {
                 eprintln!("{note}");
             }
+            let View { name, version, .. } = &pushed;
             if let Some(backfill) = &pushed.backfill {
-                let line = progress_line(&pushed.name, backfill);
-                eprintln!("{line}; follow it with `hearth view show {}`", pushed.name);
+                let line = progress_line(name, backfill);
+                eprintln!("{line}; follow it with `hearth view show {name} {version}`");
+            }
+            if pushed.state == "waiting" {
+                eprintln!(
+                    "it is read as {name}@{version}; to make {name} mean it, run `hearth view activate {name} {version}`"
+                );
             }
             print_views(&[pushed], remote);
         }
@@ -63,6 +82,11 @@ pub(crate) async fn run(command: ViewCommand, remote: &Remote) -> anyhow::Result
             let request = GetViewRequest { name, version: version.unwrap_or(0) };
             let view = rpc!(client, views_client.get(request)).await?;
             print_view(&view, remote.format);
+        }
+        ViewCommand::Activate { name, version, actor, reason } => {
+            let request = ActivateViewRequest { name, version, actor, reason };
+            let activated = rpc!(client, views_client.activate(request)).await?;
+            print_views(&[activated], remote);
         }
         ViewCommand::Retire { name, version, actor } => {
             let request = RetireViewRequest { name, version, actor };

@@ -5,8 +5,9 @@ mod event;
 
 pub(super) use alarms::check_alarms;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use schema::Text;
 use schema::event::{Event, REPLAY};
 use schema::kind::Kind;
 use schema::marks::{self, Delivery};
@@ -21,6 +22,7 @@ use super::mapping::MappingError;
 use super::place::{Field, Place};
 use super::row::Row;
 use super::sample_lists::SampleList;
+use schema::kind::UnknownKind;
 
 const KNOWN: &[&str] = &[
     "when",
@@ -99,7 +101,7 @@ pub struct Receipt<'a> {
 /// Why a block made no event of a row that is its own, and what the event would have been known by.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    pub reason: String,
+    pub reason: Text,
     pub source: String,
     pub event_id: String,
 }
@@ -121,7 +123,7 @@ pub(super) struct Block {
     /// Pointers of fields that look like alarms and are none.
     no_alarm: Vec<String>,
     /// Kinds that the site has declared; the cluster checks their events.
-    declared: Vec<String>,
+    declared: BTreeSet<String>,
     pub(super) event_time: Vec<When>,
     /// Where nothing is said of it the kind says it.
     value: Option<Field>,
@@ -157,6 +159,10 @@ struct Position {
     time: Vec<When>,
 }
 
+fn unknown_kind(keys: &Keys, UnknownKind { kind, nearest }: UnknownKind) -> MappingError {
+    MappingError::Coded(crate::source_texts::source_kind(keys.path("kind"), kind, nearest))
+}
+
 impl Block {
     pub(super) fn parse(
         path: &str,
@@ -184,7 +190,7 @@ impl Block {
             if let Err(error) = text.parse::<Kind>()
                 && !declared.contains(&error.kind)
             {
-                return Err(MappingError::Kind { path: keys.path("kind"), error });
+                return Err(unknown_kind(&keys, error));
             }
         }
         let no_alarm = keys.texts("no_alarm")?.unwrap_or_default();
@@ -211,7 +217,7 @@ impl Block {
             event_id,
             device_id: text(&mut keys, "device_id", None)?,
             kind,
-            declared: declared.to_vec(),
+            declared: declared.iter().cloned().collect(),
             event_time,
             value: keys.take("value").map(|it| Field::parse(keys.path("value"), it)).transpose()?,
             unit: text(&mut keys, "unit", Some(Field::constant("")))?,

@@ -1,6 +1,6 @@
 //! Days, months and times as offices, programs and spreadsheets write them.
 
-use chrono::{Datelike as _, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta};
+use chrono::{Datelike as _, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta, Timelike as _};
 use schema::dictionary::plain;
 
 const DAY_S: f64 = 86_400.0;
@@ -8,6 +8,7 @@ const DAY_S: f64 = 86_400.0;
 const EPOCH_DAY: i64 = 25_569;
 /// Numbers of days that a text can be without being a year: from 1927 to 2099.
 const DAY_NUMBERS: std::ops::Range<f64> = 10_000.0..73_051.0;
+const WHOLE_SECONDS: usize = "2026-12-02T08:05:00".len();
 const CLOCKS: [&str; 2] = ["%H:%M:%S%.f", "%H:%M"];
 
 /// A day, or a day and a time, by the clock on the wall: `2026-12-02 08:05`, `2026/12/2 8:05`, `2026.12.02`,
@@ -51,9 +52,40 @@ pub fn month(text: &str) -> Option<String> {
 
 /// A time of UTC in the very form in which hearth writes it into a CSV file: `2026-11-29T16:00:00`.
 pub fn exported(text: &str) -> Option<i64> {
-    const FORM: &str = "%Y-%m-%dT%H:%M:%S%.f";
-    let time = NaiveDateTime::parse_from_str(text, FORM).ok()?;
-    (time.format(FORM).to_string() == text).then(|| time.and_utc().timestamp_micros())
+    let time = iso(text).filter(|_| text.contains('T'))?;
+    // It has the fewest groups of three decimals that say it all.
+    let decimals = match time.nanosecond() {
+        0 => "",
+        nanos if nanos.is_multiple_of(1_000_000) => ".123",
+        nanos if nanos.is_multiple_of(1_000) => ".123456",
+        _ => ".123456789",
+    };
+    (text.len() == WHOLE_SECONDS + decimals.len()).then(|| time.and_utc().timestamp_micros())
+}
+
+/// Only `2026-12-02`, `2026-12-02 08:05:00` and `2026-12-02T08:05:00.25`: what programs write, read several times
+/// faster than by [`on_the_wall`].
+pub(crate) fn iso(text: &str) -> Option<NaiveDateTime> {
+    let bytes = text.as_bytes();
+    let number = |from: usize, to: usize| {
+        let add = |sum: u32, byte: &u8| Some(10 * sum + char::from(*byte).to_digit(10)?);
+        bytes.get(from..to)?.iter().try_fold(0, add)
+    };
+    let [_, _, _, _, b'-', _, _, b'-', _, _, clock @ ..] = bytes else { return None };
+    let year = number(0, 4).filter(|year| *year >= 1_000)?;
+    let day = NaiveDate::from_ymd_opt(year as i32, number(5, 7)?, number(8, 10)?)?;
+    let nanos = match clock {
+        [] => return day.and_hms_opt(0, 0, 0),
+        [b'T' | b' ', _, _, b':', _, _, b':', _, _, fraction @ ..] => match fraction {
+            [] => 0,
+            [b'.', digits @ ..] if (1..=9).contains(&digits.len()) => {
+                number(WHOLE_SECONDS + 1, bytes.len())? * 10_u32.pow(9 - digits.len() as u32)
+            }
+            _ => return None,
+        },
+        _ => return None,
+    };
+    day.and_hms_nano_opt(number(11, 13)?, number(14, 16)?, number(17, 19)?, nanos)
 }
 
 fn dashed(text: &str) -> String {
@@ -135,6 +167,27 @@ mod tests {
         for text in ["30.11.2026", "2/12/2026", "1764460800", "2026", "2026年11月"] {
             assert_eq!(on_the_wall(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn the_quick_way_reads_a_time_as_the_other_or_not_at_all() {
+        for text in ["2026-11-30", "2026-11-30 08:06:09", "2024-02-29T23:59:59.25"] {
+            assert!(iso(text).is_some(), "{text}");
+            assert_eq!(iso(text), on_the_wall(text), "{text}");
+        }
+        for text in [
+            "2026-02-30",
+            "0999-01-01",
+            "2026-+1-30",
+            "2026-11-30T24:00:00",
+            "2026-11-30T08:06",
+            "2026-11-30T08:06:09.",
+            "2026-11-30T08:06:09.1234567891",
+            "2026-11-30T08:06:09+08:00",
+        ] {
+            assert_eq!(iso(text), None, "{text}");
+        }
+        assert_eq!(exported("1970-01-01T00:00:00.25"), None);
     }
 
     #[test]

@@ -1,15 +1,16 @@
 //! A value of a feed as a cell, however the program or the person writes it that the row comes from.
 
-use schema::Zone;
 use schema::dictionary;
 use schema::dictionary::{Described, clean, input_code_of, plain};
+use schema::site::vector;
 use schema::table::{Cell, Column, ColumnType, Table};
+use schema::{Text, Zone};
 use serde_json::Value;
 
 pub use crate::calendar::exported;
-use crate::calendar::{month, on_the_wall};
+use crate::calendar::{iso, month, on_the_wall};
 use crate::number::{digits, truth};
-use crate::{database, is_formula_error, word};
+use crate::{cell_texts as texts, database, is_formula_error, word};
 
 const MINUTE_US: i64 = 60_000_000;
 
@@ -32,6 +33,9 @@ const PARTS_OF_CODES: [char; 7] = [';', '；', '\n', ',', '，', '、', '|'];
 /// Microseconds since 1970. A text without an offset is a local time of the zone;
 /// a day is its first moment.
 pub fn parse_time(text: &str, zone: &Zone) -> Option<i64> {
+    if let Some(local) = iso(text) {
+        return Some(zone.instant_us(local.and_utc().timestamp_micros()));
+    }
     let text = clean(text);
     if let Ok(time) = chrono::DateTime::parse_from_rfc3339(&text) {
         return Some(time.timestamp_micros());
@@ -60,19 +64,19 @@ pub fn literal_key(text: &str) -> String {
 
 /// A value as the cell of a column: words become their codes, months and keys have one form, and what stands for
 /// nothing is empty. Text that is neither stays as it is. The error is one line for whoever wrote the value.
-pub fn cell_of(
-    table: &'static Table,
-    at: usize,
-    value: &Value,
-    zone: &Zone,
-) -> Result<Cell, String> {
+pub fn cell_of(table: &'static Table, at: usize, value: &Value, zone: &Zone) -> Result<Cell, Text> {
     let Some(column) = table.columns.get(at) else { return Ok(Cell::Null) };
     let known = dictionary::column(table.name, column.name);
     let place = Place { table, column, known, in_key: at < table.key };
     let found = match (column.kind, value) {
         (_, Value::Null) => Ok(Some(Cell::Null)),
         (_, Value::String(text)) if is_formula_error(text) => {
-            Err(place.refuse(value, "a spreadsheet's error is no value; correct or empty the cell"))
+            Err(place.refuse(value, texts::value_is_formula_error()))
+        }
+        // Its digits are no identifiers, so they are not masked.
+        (ColumnType::Vector, _) => {
+            let cell = to_cell(value, column.kind, zone);
+            return cell.ok_or_else(|| place.refuse(value, advice(column.kind)));
         }
         (ColumnType::Text, _) => place.text(value, zone),
         (ColumnType::Texts, _) => place.texts(value),
@@ -85,27 +89,24 @@ pub fn cell_of(
     if let Some((min, max)) = known.and_then(|known| known.range)
         && cell.as_number().is_some_and(|it| !(f64::from(min)..=f64::from(max)).contains(&it))
     {
-        let advice =
-            format!("write {min} to {max}; if the source counts otherwise, its other rows do too");
-        return Err(place.refuse(value, &advice));
+        return Err(place.refuse(value, texts::write_in_range(min.to_string(), max.to_string())));
     }
     Ok(cell)
 }
 
 /// What to write instead of a value that is not understood.
-fn advice(kind: ColumnType) -> &'static str {
+fn advice(kind: ColumnType) -> Text {
     match kind {
-        ColumnType::Bool => "write yes or no",
-        ColumnType::Int => "write a whole number",
-        ColumnType::Real => "write a number",
-        ColumnType::Text => "write it as text, in quotes",
-        ColumnType::Time => {
-            "write 2026-11-22 or 2026-11-22 08:05, from 1900 to 2200, or microseconds since 1970"
-        }
-        ColumnType::Date => "write 2026-11-22",
-        ColumnType::Texts => "write a list of texts, with semicolons between them",
-        ColumnType::Ints => "write whole numbers, with semicolons between them",
-        ColumnType::Reasons => "it cannot be sent",
+        ColumnType::Bool => texts::write_yes_or_no(),
+        ColumnType::Int => texts::write_whole_number(),
+        ColumnType::Real => texts::write_number(),
+        ColumnType::Text => texts::write_text(),
+        ColumnType::Time => texts::write_time(),
+        ColumnType::Date => texts::write_day(),
+        ColumnType::Texts => texts::write_texts(),
+        ColumnType::Ints => texts::write_whole_numbers(),
+        ColumnType::Reasons => texts::value_cannot_be_sent(),
+        ColumnType::Vector => texts::write_vector(),
     }
 }
 
@@ -119,9 +120,9 @@ struct Place {
 }
 
 impl Place {
-    fn refuse(&self, value: &Value, advice: &str) -> String {
+    fn refuse(&self, value: &Value, advice: Text) -> Text {
         let shown: String = value.to_string().chars().take(64).collect();
-        format!("{} {shown}: {advice}", self.column.name)
+        texts::value_refused(self.column.name, shown, advice)
     }
 
     fn is_key(&self) -> bool {
@@ -132,14 +133,14 @@ impl Place {
         self.known.is_some_and(|known| !known.codes.is_empty())
     }
 
-    fn text(&self, value: &Value, zone: &Zone) -> Result<Option<Cell>, String> {
+    fn text(&self, value: &Value, zone: &Zone) -> Result<Option<Cell>, Text> {
         if self.known.is_some_and(|known| known.month) {
             let written = value.as_str().map_or_else(|| value.to_string(), bare);
             let of_time = || Some(parse_day(&written, zone)?.format("%Y-%m").to_string());
             return match month(&written).or_else(of_time) {
                 Some(month) => Ok(Some(Cell::Text(month))),
                 None if is_nothing(&written) => Ok(Some(Cell::Null)),
-                None => Err(self.refuse(value, "write year and month, as 1936-11")),
+                None => Err(self.refuse(value, texts::write_month())),
             };
         }
         match value {
@@ -153,7 +154,7 @@ impl Place {
     }
 
     /// A key or a code.
-    fn exact(&self, text: &str) -> Result<Cell, String> {
+    fn exact(&self, text: &str) -> Result<Cell, Text> {
         if self.has_codes() {
             match input_code_of(self.table.name, self.column.name, text) {
                 Ok(Some("")) => return Ok(Cell::Null),
@@ -166,9 +167,7 @@ impl Place {
             return Ok(Cell::Null);
         }
         if is_rounded(text) {
-            let advice =
-                "Excel has rounded this number; make the column text there and export it again";
-            return Err(self.refuse(&Value::from(text), advice));
+            return Err(self.refuse(&Value::from(text), texts::value_is_rounded()));
         }
         // A version may be 1.0, and only a key that names something is never a number.
         let is_name = self.known.is_some_and(|known| known.key);
@@ -185,7 +184,7 @@ impl Place {
         if is_region { full_region_code(&key) } else { key }
     }
 
-    fn texts(&self, value: &Value) -> Result<Option<Cell>, String> {
+    fn texts(&self, value: &Value) -> Result<Option<Cell>, Text> {
         let is_exact = self.has_codes() || self.is_key();
         if !is_exact {
             return Ok(to_cell(value, ColumnType::Texts, &Zone::UTC));
@@ -204,7 +203,7 @@ impl Place {
     }
 
     /// A text for a column of another type.
-    fn typed(&self, text: &str, zone: &Zone) -> Result<Option<Cell>, String> {
+    fn typed(&self, text: &str, zone: &Zone) -> Result<Option<Cell>, Text> {
         let (kind, text) = (self.column.kind, bare(text));
         if kind == ColumnType::Bool
             && let Some(truth) = truth(&text)
@@ -309,6 +308,13 @@ pub fn to_cell(value: &Value, kind: ColumnType, zone: &Zone) -> Option<Cell> {
             Cell::Ints(numbers.iter().map(whole).collect::<Option<_>>()?)
         }
         ColumnType::Reasons => return None,
+        ColumnType::Vector => {
+            let written = text.map_or_else(|| value.to_string(), str::to_owned);
+            // PostgreSQL writes braces, our CSV files semicolons, and the items of a list in Parquet come as texts.
+            let numbers = written.trim_matches(['[', ']', '{', '}', ' ']);
+            let numbers = numbers.replace('"', "").replace(';', ",");
+            Cell::Text(vector::to_text(&vector::parse(&format!("[{numbers}]"))?))
+        }
     })
 }
 

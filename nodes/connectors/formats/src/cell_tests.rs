@@ -81,7 +81,7 @@ fn a_time_that_no_client_can_hold_is_refused() {
 }
 
 /// A value of a row as it is stored.
-fn stored(table: &str, column: &str, value: impl Into<Value>) -> Result<Cell, String> {
+fn stored(table: &str, column: &str, value: impl Into<Value>) -> Result<Cell, Text> {
     let table = schema::civil::table(table).unwrap();
     cell_of(table, table.position(column).unwrap(), &value.into(), &Zone::DEFAULT)
 }
@@ -194,7 +194,7 @@ fn a_refusal_says_what_to_write() {
         ("resident", "birth_ym", "Nov-36", "birth_ym \"Nov-36\": write year and month, as 1936-11"),
         ("resident", "death_date", "2/12/2026", "death_date \"2/12/2026\": write 2026-11-22"),
     ] {
-        assert_eq!(stored(table, column, value), Err(said.to_owned()));
+        assert_eq!(stored(table, column, value), Err(said.into()));
     }
     let said = stored("device", "installed", 1_746_057_600).unwrap_err();
     assert!(said.contains("microseconds since 1970"), "{said}");

@@ -86,7 +86,7 @@ impl Iterator for CsvRows {
             Ok(cells) => Ok((line, cells)),
             Err(reason) => match self.read_on(text) {
                 Some(cells) => Ok((line, cells)),
-                None => Err(LineError { line, reason }),
+                None => Err(LineError::new(line, reason)),
             },
         })
     }

@@ -51,7 +51,7 @@ pub fn mark(attributes: &mut BTreeMap<String, String>, name: &str, value: &str) 
 
 /// Adds a field to what is doubtful about an event.
 pub(crate) fn doubt(event: &mut Event, field: &str) {
-    add_doubt(event, &format!("no valid {field}"));
+    add_doubt(event, &[marks::doubts::INVALID_FIELD, field].concat());
 }
 
 pub fn add_doubt(event: &mut Event, reason: &str) {
@@ -125,7 +125,7 @@ pub fn salvage(text: &[u8], header: impl Fn(&str) -> Option<String>) -> Option<E
         doubt(&mut event, name);
     }
     if has_unknown {
-        add_doubt(&mut event, "it has an unknown field");
+        add_doubt(&mut event, marks::doubts::UNKNOWN_FIELD);
     }
     Some(event)
 }

@@ -4,7 +4,8 @@ use crate::feed_record::{Now, cell_text, parse};
 use crate::{FeedReading, FeedWords, KeyChecks, Meaning};
 use chrono::SecondsFormat;
 use registers::ToldRow;
-use registers::feeds::{FeedSpec, bit};
+use registers::feeds::FeedSpec;
+use schema::Text;
 use schema::table::{Cell, Table, decode_row};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -45,7 +46,7 @@ impl FeedLines {
         &mut self,
         line: &str,
         standing: &dyn Fn(&[Cell]) -> Option<i64>,
-    ) -> Result<ToldRow, String> {
+    ) -> Result<ToldRow, Text> {
         let line = self.words.line(line)?;
         let row = parse(&self.spec, self.table, &line, &self.now, standing)?;
         self.spec.site_parts(&self.site, &row).transpose()?;
@@ -71,18 +72,20 @@ impl FeedLines {
 
     /// What a line would store, by columns: nothing is sent.
     pub fn would_store(&mut self, line: &str) -> Result<Map<String, Value>, String> {
-        let told = self.read(line, &|_| None)?;
+        let told = self.read(line, &|_| None).map_err(|it| it.to_string())?;
         let mut cells = decode_row(&told.row.row).map_err(|error| error.to_string())?;
         self.table.pad(&mut cells);
         let key = self.table.key;
         let columns = self.table.columns.iter().zip(&cells).enumerate();
-        let named = columns.filter(|(at, _)| *at < key || told.said & bit(*at) != 0);
+        let named = columns.filter_map(|(at, (column, cell))| {
+            Some((column, if at < key { cell.clone() } else { told.value(at, cell)? }))
+        });
         let shown = |cell: &Cell| match cell {
             Cell::Time(us) => self.local(*us),
             other => cell_text(other),
         };
         let mut row: Map<String, Value> =
-            named.map(|(_, (column, cell))| (column.name.to_owned(), shown(cell))).collect();
+            named.map(|(column, cell)| (column.name.to_owned(), shown(&cell))).collect();
         row.insert("as_of".to_owned(), self.local(told.row.time_us));
         Ok(row)
     }

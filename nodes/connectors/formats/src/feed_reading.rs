@@ -14,6 +14,7 @@
 use crate::feed_unit::Factor;
 use schema::dictionary::{input_code_of, plain};
 use schema::table::{ColumnType, Table};
+use schema::text::from_toml;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -74,10 +75,9 @@ pub enum Unit {
 impl FeedReading {
     /// The declaration without its part on reading, as TOML, and that part.
     pub fn split(declaration: &str) -> Result<(String, Self), String> {
-        let mut all: toml::Table = declaration
-            .parse()
-            .or_else(|_| quote_keys(declaration).parse())
-            .map_err(|error| told(declaration, &error))?;
+        let mut all: toml::Table = from_toml(declaration)
+            .or_else(|_| from_toml(&quote_keys(declaration)))
+            .map_err(|error| error.to_string())?;
         let known = OF_THE_FEED.into_iter().chain(OF_THE_READING);
         if let Some(key) = all.keys().find(|key| !known.clone().any(|each| each == *key)) {
             return Err(format!("unknown key {key:?}{}", meant(key, known)));
@@ -133,7 +133,7 @@ impl FeedReading {
     }
 
     pub fn parse(text: &str) -> Result<Self, String> {
-        toml::from_str(text).map_err(|error| told(text, &error))
+        from_toml(text).map_err(|error| error.to_string())
     }
 }
 
@@ -226,13 +226,6 @@ fn quote_keys(declaration: &str) -> String {
         _ => line.to_owned(),
     });
     lines.collect::<Vec<_>>().join("\n")
-}
-
-/// An error of the parser in one line.
-fn told(text: &str, error: &toml::de::Error) -> String {
-    let before = error.span().and_then(|span| text.get(..span.start));
-    let line = before.map_or(1, |before| before.matches('\n').count() + 1);
-    format!("line {line}: {}", error.message().replace('\n', " "))
 }
 
 /// "; did you mean ...", or what there is.

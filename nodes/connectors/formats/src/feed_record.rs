@@ -86,6 +86,11 @@ pub(crate) fn parse(
     {
         cells = literal;
     }
+    for at in columns_without_bit(table, &line) {
+        if let Some(cell) = cells.get_mut(at).filter(|cell| **cell == Cell::Null) {
+            *cell = ToldRow::CLEARED;
+        }
+    }
     // A row with the site's columns stays whole, since its empty cells may clear values.
     let is_built_in =
         schema::civil::table(table.name).is_some_and(|it| it.columns.len() == cells.len());
@@ -103,7 +108,7 @@ impl Line {
             column.is_some_and(|column| column.kind == ColumnType::Time)
         };
         let mut times = self.row.iter().filter(|(name, _)| is_time(name));
-        let is_told = |text: &str| text.is_empty() || has_offset(text) || exported(text).is_some();
+        let is_told = |text: &str| text.is_empty() || exported(text).is_some() || has_offset(text);
         times.all(|(_, value)| value.as_str().is_none_or(is_told)).then_some(at_us)
     }
 
@@ -158,6 +163,12 @@ fn check_time(line: &Line, time_us: i64, now: &Now) -> Result<(), String> {
     Ok(())
 }
 
+/// The positions of a wide table's columns that a line names, and that have no bit in [`ToldRow::said`].
+fn columns_without_bit(table: &Table, line: &Line) -> impl Iterator<Item = usize> {
+    let rest = table.columns.iter().enumerate().skip(u64::BITS as usize);
+    rest.filter(|(_, it)| !line.deleted && line.row.contains_key(it.name)).map(|(at, _)| at)
+}
+
 /// The cells of a line, and the columns that it names beside the key, one bit each.
 fn read_row(
     spec: &FeedSpec,
@@ -183,7 +194,7 @@ fn read_row(
                 value.as_str().filter(|it| line.deleted && check_pseudonym(name, it).is_err());
             *cell = match old_key {
                 Some(key) => Cell::text(key),
-                None => cell_of(table, at, value, zone)?,
+                None => cell_of(table, at, value, zone).map_err(|said| said.to_string())?,
             };
         }
         if at >= table.key {
@@ -199,6 +210,7 @@ fn read_row(
     // To be in a table of the site's own says something by itself.
     if said == 0
         && !line.deleted
+        && columns_without_bit(table, line).next().is_none()
         && schema::civil::table(table.name).is_some_and(|it| it.mode != Mode::History)
     {
         let said = "the row names its key alone: name a column, with null where it is empty";

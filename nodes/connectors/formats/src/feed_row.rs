@@ -3,6 +3,8 @@
 use crate::feed_reading::{FeedReading, Rest};
 use crate::feed_unit::Factor;
 use crate::is_nothing;
+use crate::source_texts;
+use schema::Text;
 use schema::dictionary::{column_of, plain};
 use schema::geo::{Datum, outline};
 use schema::table::{Cell, Table};
@@ -76,7 +78,7 @@ impl FeedWords {
     }
 
     /// Refuses money whose unit neither its heading nor the declaration states. Offices write yuan, and columns hold fen.
-    pub fn check_money(&self, heading: &str, at: usize) -> Result<(), String> {
+    pub fn check_money(&self, heading: &str, at: usize) -> Result<(), Text> {
         let column = self.table.columns.get(at).map_or("", |column| column.name);
         let says_fen = || {
             let heading = heading.trim().to_lowercase();
@@ -85,9 +87,7 @@ impl FeedWords {
         if !column.ends_with("_fen") || self.units.contains_key(&at) || says_fen() {
             return Ok(());
         }
-        Err(format!(
-            "{heading} has no unit of money: write {column} = \"元\" or \"分\" under [units] of the feed file"
-        ))
+        Err(source_texts::feed_money_without_unit(heading, column))
     }
 
     /// Whether the declaration has words for the column's codes.
@@ -97,7 +97,7 @@ impl FeedWords {
 
     /// A feed's line with its row in the table's words. What is no such line is given back as it is: whoever
     /// reads it next says what is wrong.
-    pub fn line<'a>(&mut self, line: &'a str) -> Result<Cow<'a, str>, String> {
+    pub fn line<'a>(&mut self, line: &'a str) -> Result<Cow<'a, str>, Text> {
         let Ok(Value::Object(mut told)) = serde_json::from_str(line) else {
             return Ok(Cow::Borrowed(line));
         };
@@ -119,7 +119,7 @@ impl FeedWords {
     }
 
     /// Whether anything of the row was in other words than the table's.
-    fn translate(&mut self, row: &mut Map<String, Value>) -> Result<bool, String> {
+    fn translate(&mut self, row: &mut Map<String, Value>) -> Result<bool, Text> {
         let mut has_changed = false;
         let mut read = Map::new();
         for (name, value) in std::mem::take(row) {
@@ -146,7 +146,7 @@ impl FeedWords {
             let told = self.value(at, &value).map_err(|said| format!("{name} {value} {said}"))?;
             has_changed |= told.is_some() || column != name;
             if read.insert(column.to_owned(), told.unwrap_or(value)).is_some() {
-                return Err(format!("the row has {column} twice, once as {name:?}"));
+                return Err(format!("the row has {column} twice, once as {name:?}").into());
             }
         }
         *row = read;
@@ -154,7 +154,7 @@ impl FeedWords {
     }
 
     /// Whether a point or an outline was rewritten in WGS 84.
-    fn convert_coordinates(&self, row: &mut Map<String, Value>) -> Result<bool, String> {
+    fn convert_coordinates(&self, row: &mut Map<String, Value>) -> Result<bool, Text> {
         if self.table.name == "region_outline" {
             let Some(value) = row.get_mut("geojson").filter(|it| !it.is_null()) else {
                 return Ok(false);
@@ -183,7 +183,8 @@ impl FeedWords {
             _ => Err(format!(
                 "lon and lat are converted from {} together: give both",
                 self.datum.as_str()
-            )),
+            )
+            .into()),
         }
     }
 
@@ -218,7 +219,7 @@ mod tests {
     use schema::civil;
     use serde_json::json;
 
-    fn read(table: &str, declaration: &str, row: &Value) -> Result<Value, String> {
+    fn read(table: &str, declaration: &str, row: &Value) -> Result<Value, Text> {
         let (_, reading) = FeedReading::split(declaration).unwrap();
         let table = civil::table(table).unwrap();
         reading.check(table).unwrap();

@@ -44,7 +44,7 @@ fn message(reader: &Reader, payload: &[u8]) -> Said {
             },
             attributes,
         };
-        let all = reader.read(message, &schema::Kinds::default())?;
+        let all = reader.read(message, &schema::Kinds::default()).map_err(|it| it.to_string())?;
         assert_eq!(
             format!("{all:?}"),
             format!("{:?}", reader.read(message, &schema::Kinds::default()).unwrap())

@@ -14,6 +14,7 @@ mod block;
 mod builtin;
 mod calendar;
 pub mod cell;
+mod cell_texts;
 mod clock;
 mod condition;
 mod csv_rows;
@@ -38,6 +39,7 @@ pub mod json;
 mod key_checks;
 mod keys;
 mod known_words;
+mod line_texts;
 pub mod lines;
 mod mapping;
 mod message;
@@ -57,6 +59,7 @@ mod sensor_table;
 mod sheet;
 pub mod signature;
 pub mod site;
+mod source_texts;
 mod text_lines;
 mod topic;
 mod unread;
@@ -84,7 +87,10 @@ pub use numbering::{Numbering, check_level};
 pub use reader::{CUT_OFF, LINE_BYTES_MAX, LineError, Reader};
 pub use seen::Seen;
 pub use sensor_table::is_sensor_table;
-pub use sheet::{Opening, Sheet, SheetError, Skipped, is_formula_error, is_nothing, is_rounded};
+pub use sheet::{
+    Opening, RefusedRow, Sheet, SheetError, Skipped, is_formula_error, is_nothing, is_rounded,
+};
+pub use source_texts::event_refused;
 pub use text_lines::TextLines;
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use schema::kind::UnknownKind;
+use schema::Text;
 use toml::{Table, Value};
 
 use super::block::{Block, Outcome, Refusal, Spot, check_alarms, name_sensors};
@@ -38,7 +38,7 @@ const KNOWN: &[&str] = &[
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum MappingError {
     #[error("the mapping is not TOML: {0}")]
-    Toml(String),
+    Toml(Text),
     #[error("unknown key {key:?} {}; {nearest}", place_in(.path))]
     UnknownKey { path: String, key: String, nearest: String },
     #[error("{path} must be {want}, the mapping has a {got} there")]
@@ -51,12 +51,34 @@ pub enum MappingError {
     Template { path: String, text: String },
     #[error("{path}: {reason}")]
     Time { path: String, reason: String },
-    #[error("{path}: {error}; list the site's own kinds in declared_kinds")]
-    Kind { path: String, error: UnknownKind },
     #[error("{path} is a text: scale and offset are for value, plus_s and attributes only")]
     Scaled { path: String },
     #[error("{path}: {reason}")]
     Layout { path: String, reason: String },
+    #[error("{0}")]
+    Coded(Text),
+}
+
+impl From<MappingError> for Text {
+    fn from(error: MappingError) -> Self {
+        use crate::source_texts as texts;
+        let why = error.to_string();
+        match error {
+            MappingError::Coded(text) => text,
+            MappingError::Toml(cause) => texts::mapping_not_toml(cause),
+            MappingError::UnknownKey { path, key, .. } => {
+                texts::mapping_unknown_key(why, path, key)
+            }
+            MappingError::WrongType { path, .. } => texts::mapping_wrong_type(why, path),
+            MappingError::Missing { path } => texts::mapping_key_missing(why, path),
+            MappingError::Place { path } => texts::mapping_place_ambiguous(why, path),
+            MappingError::Template { path, .. } => texts::mapping_brace_open(why, path),
+            MappingError::Scaled { path } => texts::mapping_text_scaled(why, path),
+            MappingError::Time { path, reason } | MappingError::Layout { path, reason } => {
+                texts::mapping_key_invalid(path, reason)
+            }
+        }
+    }
 }
 
 fn place_in(path: &str) -> String {
@@ -223,14 +245,14 @@ impl Mapping {
     pub(super) fn with_header(&self, line: &str) -> Result<Self, String> {
         let Layout::Delimited(cut) = &self.layout else { return Ok(self.clone()) };
         let line = line.trim_start_matches('\u{feff}');
-        let found = self.resolved(&cut.cells(line)?);
+        let found = self.resolved(&cut.cells(line).map_err(|why| why.to_string())?);
         let Err(reason) = found else { return found };
         match cut.other(line, |header| self.resolved(header).is_ok()) {
             None => Err(reason),
             Some(other) if self.has_delimiter => Err(format!("{reason}; {}", between(&other))),
             // The names leave no doubt.
             Some(other) => {
-                let header = other.cells(line)?;
+                let header = other.cells(line).map_err(|why| why.to_string())?;
                 Self { layout: Layout::Delimited(other), ..self.clone() }.resolved(&header)
             }
         }
@@ -310,9 +332,10 @@ impl Mapping {
     fn row(&self, text: &str) -> Result<Row<'_>, String> {
         Ok(match &self.layout {
             Layout::Message(_) => return Err("the mapping is for messages".to_owned()),
-            Layout::Delimited(cut) => {
-                Row::Cells { cells: cut.cells(text)?, delimiter: cut.delimiter }
-            }
+            Layout::Delimited(cut) => Row::Cells {
+                cells: cut.cells(text).map_err(|why| why.to_string())?,
+                delimiter: cut.delimiter,
+            },
             Layout::Ndjson => {
                 Row::Json(serde_json::from_str(text).map_err(|error| format!("not JSON: {error}"))?)
             }
@@ -340,7 +363,7 @@ impl Mapping {
         {
             let first = *seen.entry((&event.event_id, &event.source)).or_insert(event);
             if !std::ptr::eq(first, event) && (first != event || !spot.is_message) {
-                let reason = "another event of this row has the same event_id".to_owned();
+                let reason = "another event of this row has the same event_id".into();
                 clashes.push((
                     at,
                     Refusal {
@@ -418,11 +441,7 @@ fn letter(path: &str, text: &str) -> Result<char, MappingError> {
 }
 
 pub(super) fn parse_toml(text: &str) -> Result<Table, MappingError> {
-    text.parse().map_err(|error: toml::de::Error| one_line(&error.to_string()))
-}
-
-fn one_line(text: &str) -> MappingError {
-    MappingError::Toml(text.split_whitespace().collect::<Vec<_>>().join(" "))
+    schema::text::from_toml(text).map_err(MappingError::Toml)
 }
 
 #[cfg(test)]

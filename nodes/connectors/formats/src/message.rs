@@ -9,8 +9,9 @@ use super::profiles::Sender;
 use super::row::Row;
 use super::signature::Signature;
 use super::topic::Topic;
+use crate::source_texts;
 use schema::calendar::MINUTE_US;
-use schema::{Event, Kind, marks};
+use schema::{Event, Kind, Text, marks};
 use serde_json::Value;
 
 pub(super) const KEYS: [&str; 6] =
@@ -108,7 +109,7 @@ impl Mapping {
         topic: &str,
         payload: &str,
         receipt: Receipt<'_>,
-    ) -> Result<Vec<Outcome>, String> {
+    ) -> Result<Vec<Outcome>, Text> {
         self.read_message(topic, payload, receipt, false)
     }
 
@@ -118,9 +119,9 @@ impl Mapping {
         text: &str,
         receipt: Receipt<'_>,
         is_lenient: bool,
-    ) -> Result<Vec<Outcome>, String> {
+    ) -> Result<Vec<Outcome>, Text> {
         let Layout::Message(layout) = &self.layout else {
-            return Err("the mapping is for files".to_owned());
+            return Err("the mapping is for files".into());
         };
         if self.ignores(topic) {
             return Ok(Vec::new());
@@ -158,13 +159,13 @@ impl Mapping {
             let is_broken = text.trim_start().starts_with(['{', '['])
                 && row.value("").is_some_and(Value::is_string);
             let why = match field_names(row.value("")) {
-                _ if is_broken => "it is not valid JSON".to_owned(),
+                _ if is_broken => source_texts::message_not_json(),
                 names if names.is_empty() => {
-                    format!("{topic:.128} has none of the mapped properties")
+                    source_texts::topic_has_no_properties(format!("{topic:.128}"))
                 }
-                names => format!("it has none of the mapped properties, only {}", names.join(", ")),
+                names => source_texts::message_has_other_properties(names.join(", ")),
             };
-            return Err(format!("no block of the mapping takes the message: {why}"));
+            return Err(source_texts::message_not_mapped(why));
         }
         Ok(outcomes)
     }

@@ -4,8 +4,9 @@ use crate::event_id::quick_id;
 use crate::events;
 use crate::lines::{NOT_UTF8, numbered, without_mark};
 use crate::senml::{Pack, RECORDS_MAX};
+use crate::source_texts;
 use crate::{Mapping, Receipt, Refusal, content_id};
-use schema::{Event, Kinds};
+use schema::{Event, Kinds, Text};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -35,7 +36,7 @@ pub struct Reader {
 }
 
 /// One event, or the text of which none could be made, and why.
-pub type Read = Result<Event, (String, String)>;
+pub type Read = Result<Event, (Text, String)>;
 
 /// What tells the formats apart: names that only one of them has.
 #[derive(Debug, Deserialize)]
@@ -58,12 +59,12 @@ impl Reader {
     }
 
     /// The events of one message, each for itself; the error is about all of it.
-    pub fn read(&self, message: Message<'_>, kinds: &Kinds) -> Result<Vec<Read>, String> {
+    pub fn read(&self, message: Message<'_>, kinds: &Kinds) -> Result<Vec<Read>, Text> {
         let receipt = message.receipt;
         let payload = without_mark(message.payload);
         let Ok(text) = std::str::from_utf8(payload) else {
             let lines = self.lines(message, payload);
-            return lines.ok_or_else(|| "the payload is not UTF-8".to_owned());
+            return lines.ok_or_else(source_texts::payload_not_text);
         };
         if let Some(mapping) = &self.mapping {
             let outcomes = mapping.message(message.topic, text, receipt)?;
@@ -138,14 +139,14 @@ impl Reader {
             }
             let read = match text {
                 Ok(text) => self.one(topic, text),
-                Err(_) => Err((NOT_UTF8.to_owned(), String::from_utf8_lossy(part).into_owned())),
+                Err(_) => Err((NOT_UTF8.into(), String::from_utf8_lossy(part).into_owned())),
             };
             refused += usize::from(read.is_err());
             all.push(read);
         }
         if skipped > 0 {
             let reason = format!("{skipped} more parts of the message are no events");
-            all.push(Err((reason, String::new())));
+            all.push(Err((reason.into(), String::new())));
         }
         all
     }
@@ -156,17 +157,17 @@ impl Reader {
         text: &str,
         receipt: Receipt<'_>,
         kinds: &Kinds,
-    ) -> Result<Vec<Read>, String> {
+    ) -> Result<Vec<Read>, Text> {
         let begins = text.trim_start();
         if begins.is_empty() {
-            return Err("the payload is empty".to_owned());
+            return Err(source_texts::payload_empty());
         }
         if begins.starts_with('[') {
             let parts: Vec<&RawValue> =
                 serde_json::from_str(text).map_err(|error| error.to_string())?;
             if parts.iter().any(|part| is_senml(part.get())) {
                 if parts.len() > RECORDS_MAX {
-                    return Err(format!("a SenML pack has at most {RECORDS_MAX} records"));
+                    return Err(format!("a SenML pack has at most {RECORDS_MAX} records").into());
                 }
                 let mut pack = Pack::new(topic, &self.source, receipt, kinds.clone());
                 pack.message_id =
@@ -205,13 +206,13 @@ impl Reader {
                 Ok(event)
             }
             Err(_) if is_cloud(text) => named(text, |text| events::cloud_event(text.as_bytes())),
-            Err(reason) => Err((reason, completed(text, complete))),
+            Err(reason) => Err((reason.into(), completed(text, complete))),
         }
     }
 }
 
 fn named(text: &str, read: impl Fn(&str) -> Result<Event, String>) -> Read {
-    read(text).map_err(|reason| (reason, text.to_owned()))
+    read(text).map_err(|reason| (reason.into(), text.to_owned()))
 }
 
 /// What a mapping could not read, by the source and the id that its event would have had.
@@ -272,7 +273,7 @@ mod tests {
 
     const NOW_US: i64 = 1_790_000_000_000_000;
 
-    fn read(payload: impl AsRef<[u8]>) -> Result<Vec<Read>, String> {
+    fn read(payload: impl AsRef<[u8]>) -> Result<Vec<Read>, Text> {
         let payload = payload.as_ref();
         let message = Message {
             topic: "home/1",
@@ -379,11 +380,8 @@ mod tests {
     #[test]
     fn what_a_mapping_cannot_read_is_a_letter_with_its_id() {
         let id = |payload| {
-            let refusal = Refusal {
-                reason: "r".to_owned(),
-                source: "s".to_owned(),
-                event_id: "i.2".to_owned(),
-            };
+            let refusal =
+                Refusal { reason: "r".into(), source: "s".to_owned(), event_id: "i.2".to_owned() };
             serde_json::from_str::<Value>(&unread(&refusal, payload)).unwrap()
         };
         let kept = id(r#" {"gas":13} "#);

@@ -7,8 +7,9 @@ const NOW_US: i64 = 1_798_900_001_000_000;
 
 fn read(mapping: &Mapping, topic: &str, message: &str) -> Result<Vec<Event>, String> {
     let receipt = Receipt { at_us: NOW_US, delivery: Some(Delivery::First), ..Receipt::default() };
-    let settled = mapping.message(topic, message, receipt)?.into_iter().map(|outcome| {
-        let mut event = outcome.map_err(|it| it.reason)?;
+    let outcomes = mapping.message(topic, message, receipt).map_err(|it| it.to_string())?;
+    let settled = outcomes.into_iter().map(|outcome| {
+        let mut event = outcome.map_err(|it| it.reason.to_string())?;
         event.settle(NOW_US, &Kinds::default()).map_err(|it| it.to_string())?;
         Ok(event)
     });

@@ -72,8 +72,9 @@ impl Mapping {
                 path: format!("property {property:?}"),
                 reason: reason.to_owned(),
             };
-            let (name, meaning) =
-                property.split_once('=').ok_or_else(|| refuse("write NAME=KIND"))?;
+            let (name, meaning) = property.split_once('=').ok_or_else(|| {
+                MappingError::Coded(crate::source_texts::source_property_form(property))
+            })?;
             let (name, meaning) = (name.trim().trim_matches('"'), meaning.trim());
             let meaning = if meaning.starts_with(['{', '[', '"']) {
                 meaning.parse().map_err(|error: toml::de::Error| refuse(error.message()))?

@@ -138,7 +138,7 @@ pub(super) fn expand(keys: &mut Keys, blocks: Vec<Value>) -> Result<Vec<Expanded
     }
     match (has_template, meanings.is_empty()) {
         (true, true) => {
-            refuse("name at least one that the product reports, such as smoke_state=smoke")
+            Err(MappingError::Coded(crate::source_texts::source_properties("properties")))
         }
         (false, false) => refuse("no [[event]] has the key property, so this mapping takes none"),
         _ if !tests.is_empty() && !reads_tests => {

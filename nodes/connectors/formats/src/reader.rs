@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::io::{self, BufRead, Read};
 use std::path::Path;
 
+use schema::Text;
 use schema::event::Event;
 
 use super::block::{Outcome, Spot};
@@ -29,7 +30,13 @@ pub const CUT_OFF: &str = "nothing behind it was read";
 pub struct LineError {
     /// Counted from 1, over everything in the file.
     pub line: u64,
-    pub reason: String,
+    pub reason: Text,
+}
+
+impl LineError {
+    pub fn new(line: u64, reason: impl Into<Text>) -> Self {
+        Self { line, reason: reason.into() }
+    }
 }
 
 /// The events of a file, in the order of its lines.
@@ -170,11 +177,10 @@ impl Reader {
             if events < outcomes.len()
                 && let Some(reason) = self.mapping.swapped(line, &text)
             {
-                return Err(self.end_at(LineError { line, reason }));
+                return Err(self.end_at(LineError::new(line, reason)));
             }
-            let told = |outcome: Outcome| {
-                outcome.map_err(|refusal| LineError { line, reason: refusal.reason })
-            };
+            let told =
+                |outcome: Outcome| outcome.map_err(|refusal| LineError::new(line, refusal.reason));
             self.ready.extend(outcomes.into_iter().map(told));
             return Ok(true);
         }
@@ -244,7 +250,7 @@ impl Reader {
     }
 
     fn refuse(&self, reason: &str) -> LineError {
-        LineError { line: self.line, reason: reason.to_owned() }
+        LineError::new(self.line, reason)
     }
 
     fn refuse_length(&self) -> LineError {

@@ -1,5 +1,7 @@
 //! One line of the file, opened: the cells of a delimited line or the value of a JSON line.
 
+use crate::line_texts;
+use schema::Text;
 use serde_json::Value;
 use std::borrow::Cow;
 
@@ -132,23 +134,20 @@ impl Cut {
         line.chars().all(|letter| letter.is_whitespace() || Some(letter) == self.delimiter)
     }
 
-    pub(super) fn cells(&self, line: &str) -> Result<Vec<String>, String> {
+    pub(super) fn cells(&self, line: &str) -> Result<Vec<String>, Text> {
         let line = line.trim_end_matches('\r');
         let cells = match self.delimiter {
-            None if line.contains('\r') => return Err(BARE_RETURN.to_owned()),
+            None if line.contains('\r') => return Err(BARE_RETURN.into()),
             None => line.split_whitespace().map(str::to_owned).collect(),
             Some(delimiter) => self.split(line, delimiter)?,
         };
         if cells.len() > CELLS_MAX {
-            return Err(format!(
-                "a line may have {CELLS_MAX} columns, this one has {}",
-                cells.len()
-            ));
+            return Err(line_texts::line_too_wide(CELLS_MAX, cells.len()));
         }
         Ok(cells)
     }
 
-    fn split(&self, line: &str, delimiter: char) -> Result<Vec<String>, String> {
+    fn split(&self, line: &str, delimiter: char) -> Result<Vec<String>, Text> {
         let mut cells = Vec::new();
         let mut cell = String::new();
         // Whether the cell is inside quotes, and whether it had any.
@@ -162,7 +161,7 @@ impl Cut {
                     cell.push(letter);
                 }
             } else if letter == '\r' {
-                return Err(BARE_RETURN.to_owned());
+                return Err(BARE_RETURN.into());
             } else if letter == delimiter {
                 cells.push(self.finish(&mut cell, quoted));
                 quoted = false;
@@ -174,7 +173,7 @@ impl Cut {
             }
         }
         if inside {
-            return Err("a quote is opened and not closed on this line".to_owned());
+            return Err(line_texts::line_quote_open());
         }
         cells.push(self.finish(&mut cell, quoted));
         Ok(cells)

@@ -51,7 +51,9 @@ impl<'a> Pack<'a> {
     pub(crate) fn record(&mut self, text: &str) -> Option<Read> {
         let fields: Fields = match serde_json::from_str(text) {
             Ok(fields) => fields,
-            Err(error) => return Some(Err((format!("not SenML: {error}"), text.to_owned()))),
+            Err(error) => {
+                return Some(Err((format!("not SenML: {error}").into(), text.to_owned())));
+            }
         };
         let is_base = |name: &String| BASE_FIELDS.contains(&name.as_str());
         let is_base_alone = !fields.is_empty() && fields.keys().all(is_base);
@@ -61,7 +63,7 @@ impl<'a> Pack<'a> {
             return None;
         }
         let read = self.event(&own);
-        Some(read.map_err(|reason| (reason, Value::Object(self.resolved(own)).to_string())))
+        Some(read.map_err(|reason| (reason.into(), Value::Object(self.resolved(own)).to_string())))
     }
 
     fn event(&self, own: &Fields) -> Result<Event, String> {

@@ -3,18 +3,18 @@
 use std::sync::{Mutex, PoisonError};
 
 use registers::FeedSpec;
-use schema::Zone;
 use schema::calendar::DAY_US;
 use schema::dictionary::{clean, plain};
 use schema::site::{Site, SiteTable, ValueType};
 use schema::table::{Cell, Column, Mode, Table};
+use schema::{Text, Zone};
 use serde_json::Value;
 
 use crate::FeedReading;
 use crate::cell::{cell_of, parse_time};
 use crate::number::truth;
 
-/// A declared table in the form that the parsers take. Each distinct layout, at most 4 KiB, is allocated once and
+/// A declared table in the form that the parsers take. Each distinct layout, at most 32 KiB, is allocated once and
 /// kept for the life of the process.
 fn parsed_as(table: &SiteTable) -> &'static Table {
     static KNOWN: Mutex<Vec<&'static Table>> = Mutex::new(Vec::new());
@@ -67,7 +67,7 @@ pub fn add_headings(site: &Site, spec: &FeedSpec, reading: &mut FeedReading) {
 }
 
 /// Cleans a text of a declared column. Identifiers belong in the vault, so they are masked here.
-pub(crate) fn cleaned(table: &Table, at: usize, cell: Cell) -> Result<Cell, String> {
+pub(crate) fn cleaned(table: &Table, at: usize, cell: Cell) -> Result<Cell, Text> {
     let (Cell::Text(text), Some(column)) = (&cell, table.columns.get(at)) else { return Ok(cell) };
     let is_built_in = schema::civil::table(table.name).map_or_else(
         || schema::dictionary::column(table.name, column.name).is_some_and(|it| it.key),
@@ -79,10 +79,7 @@ pub(crate) fn cleaned(table: &Table, at: usize, cell: Cell) -> Result<Cell, Stri
     let text = clean(text);
     let masked = schema::identity::scrub(&text);
     if at < table.key && masked != text {
-        return Err(format!(
-            "{} is the key, and cannot hold a citizen, telephone or account number",
-            column.name
-        ));
+        return Err(crate::cell_texts::key_is_identifier(column.name));
     }
     Ok(if masked.is_empty() { Cell::Null } else { Cell::Text(masked) })
 }
@@ -93,7 +90,7 @@ pub fn rows(
     subject: &str,
     texts: &[(&str, &str)],
     zone: &Zone,
-) -> Result<Vec<Vec<Cell>>, String> {
+) -> Result<Vec<Vec<Cell>>, Text> {
     let layout = parsed_as(table);
     let values = texts.iter().map(|&(name, text)| {
         let declared = table.column(name).zip(layout.position(name));
@@ -101,7 +98,7 @@ pub fn rows(
             declared.ok_or_else(|| format!("{}.{name} is not declared", table.name))?;
         Ok((column, cell_of(layout, at, &Value::from(text), zone)?))
     });
-    table.rows(subject, &values.collect::<Result<Vec<_>, String>>()?)
+    Ok(table.rows(subject, &values.collect::<Result<Vec<_>, Text>>()?)?)
 }
 
 /// The type to suggest for a column with these values.
@@ -116,7 +113,7 @@ pub fn guess_type(values: &[&str]) -> ValueType {
         }
         ValueType::Date => parse_time(text, &Zone::UTC).is_some_and(|us| us % DAY_US == 0),
         ValueType::Timestamp => parse_time(text, &Zone::UTC).is_some(),
-        ValueType::Text => true,
+        ValueType::Text | ValueType::Vector(_) => true,
     };
     let mut kinds = [
         ValueType::Boolean,

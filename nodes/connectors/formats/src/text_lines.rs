@@ -2,7 +2,8 @@
 //! file itself.
 
 use crate::encoding::{Encoding, TextError, open_detected};
-use crate::{CUT_OFF, LineError};
+use crate::{CUT_OFF, LineError, line_texts};
+use schema::Text;
 use std::io::BufRead;
 use std::path::Path;
 
@@ -39,7 +40,7 @@ impl TextLines {
     }
 
     /// A line ends in LF, CR LF or, from old programs, CR alone.
-    fn read(&mut self) -> std::io::Result<Option<Result<String, String>>> {
+    fn read(&mut self) -> std::io::Result<Option<Result<String, Text>>> {
         let mut bytes = Vec::new();
         let (mut has_begun, mut has_end, mut is_long) = (false, false, false);
         while !has_end {
@@ -68,10 +69,10 @@ impl TextLines {
         }
         self.is_unended = !has_end;
         if is_long {
-            return Ok(Some(Err(format!("the line has more than {LINE_BYTES_MAX} bytes"))));
+            return Ok(Some(Err(line_texts::line_too_long(LINE_BYTES_MAX))));
         }
         let text = String::from_utf8(bytes);
-        Ok(Some(text.map_err(|_| format!("the line is not {}", self.encoding.name()))))
+        Ok(Some(text.map_err(|_| line_texts::line_in_other_encoding(self.encoding.name()))))
     }
 }
 
@@ -90,12 +91,12 @@ impl Iterator for TextLines {
                 None
             }
             Ok(Some(Ok(text))) => Some(Ok((line, text))),
-            Ok(Some(Err(reason))) => Some(Err(LineError { line, reason })),
+            Ok(Some(Err(reason))) => Some(Err(LineError::new(line, reason))),
             // A damaged file gives the same error for ever.
             Err(error) => {
                 self.has_ended = true;
-                let reason = format!("{error}; {CUT_OFF}");
-                Some(Err(LineError { line, reason }))
+                let reason = line_texts::line_in_damaged_file(format!("{error}; {CUT_OFF}"));
+                Some(Err(LineError::new(line, reason)))
             }
         }
     }

@@ -96,7 +96,8 @@ pub(super) fn faults(
         Some((device, describe(&field.path, name, spot)))
     });
     let unread: Vec<_> = unread.take(FIELDS_MAX).collect();
-    let refusal = first.refusal(row, spot, reason(unread.iter().map(|it| it.1.as_str())));
+    let names = Vec::from_iter(unread.iter().map(|it| it.1.as_str())).join(", ");
+    let refusal = first.refusal(row, spot, format!("an alarm field is not understood: {names}"));
     let mut by_device: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (device, field) in unread.iter().chain(coverage.unreadable.iter().take(FIELDS_MAX)) {
         if let Some(device) = device.as_ref().or(unknown.as_ref()) {
@@ -104,9 +105,9 @@ pub(super) fn faults(
         }
     }
     let faults = by_device.into_iter().map(|(device, fields)| {
-        let mut fault = fault(&refusal, device, fields, spot);
+        let mut fault = fault(&refusal, device, &fields, spot);
         if urgent.contains(device) {
-            super::envelope::add_doubt(&mut fault, "it may report a danger");
+            super::envelope::add_doubt(&mut fault, marks::doubts::DANGER);
         }
         Ok(fault)
     });
@@ -115,10 +116,6 @@ pub(super) fn faults(
         all.push(Err(refusal));
     }
     all
-}
-
-fn reason<'a>(fields: impl IntoIterator<Item = &'a str>) -> String {
-    format!("an alarm field is not understood: {}", Vec::from_iter(fields).join(", "))
 }
 
 /// A word is quoted only if it can be no name or number of a person.
@@ -131,9 +128,9 @@ fn describe(pointer: &str, word: &str, spot: Spot<'_>) -> String {
 }
 
 /// It counts at its receipt, since the fault is there whatever the age of the message.
-fn fault(refusal: &Refusal, device: &str, fields: Vec<&str>, spot: Spot<'_>) -> Event {
+fn fault(refusal: &Refusal, device: &str, fields: &[&str], spot: Spot<'_>) -> Event {
     let minute_us = if spot.receipt.is_retained { 0 } else { minute(spot.receipt.at_us) };
-    let attributes = [(marks::FAULT, reason(fields)), (marks::RECEIVED, String::new())];
+    let attributes = [(marks::FAULT, fields.join(", ")), (marks::RECEIVED, String::new())];
     Event {
         event_id: content_id(&[spot.file, spot.text, device, &minute_us.to_string()]),
         source: refusal.source.clone(),

@@ -25,8 +25,8 @@ fn read(mapping: &Mapping, topic: &str, message: &str) -> String {
     let receipt = Receipt { at_us: 1, register: Some(&ByName), ..Receipt::default() };
     let all = mapping.message(topic, message, receipt).unwrap().into_iter().map(|outcome| {
         let Ok(event) = outcome else { return "refused".to_owned() };
-        let fields = event.attributes.get(marks::FAULT).and_then(|it| it.split_once(": "));
-        let value = fields.map_or_else(|| event.value.to_string(), |it| it.1.to_owned());
+        let fields = event.attributes.get(marks::FAULT).cloned();
+        let value = fields.unwrap_or_else(|| event.value.to_string());
         let doubt = if event.attributes.contains_key(marks::DOUBT) { "?" } else { "" };
         format!("{} {} {value}{doubt}", event.device_id, event.kind)
     });

@@ -61,6 +61,9 @@ pub(super) fn plain(word: &str) -> String {
 
 /// Letters of full width as those that stand on every keyboard, without invisible ones and spaces around.
 pub(super) fn half_width(text: &str) -> String {
+    if text.is_ascii() {
+        return text.trim().to_owned();
+    }
     let letters = text.chars().filter_map(|letter| match letter {
         '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => None,
         '\u{3000}' | '\u{a0}' => Some(' '),

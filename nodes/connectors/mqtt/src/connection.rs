@@ -5,6 +5,7 @@ use super::figures::{Figure, add};
 use super::granted::{granted_less, keep_alive_s};
 use super::tls::{TlsError, secure};
 use super::wire::{Message, Opening, Packet, Wire, WireError};
+use crate::messages;
 use crate::{OpenSink, Sink};
 use bytes::BytesMut;
 use config::Mqtt;
@@ -44,11 +45,11 @@ const READ_BYTES: usize = 64 << 10;
 pub(crate) enum End {
     #[error("{0}")]
     Config(String),
-    #[error("the broker cannot be reached: {0}")]
+    #[error("{}", messages::broker_unreachable(.0.to_string()))]
     Unreachable(std::io::Error),
     #[error("the broker did not answer within {} s", WITHIN.as_secs())]
     Silent,
-    #[error("the broker refused the connection: {0}")]
+    #[error("{}", messages::broker_refused(.0))]
     Refused(String),
     #[error("the broker did not grant the topics {0} with quality of service 1")]
     NotGranted(String),
@@ -121,8 +122,12 @@ async fn run(replica: Arc<Replica>, broker: Mqtt, figure: Arc<Figure>, open: Arc
         }
         *figure.health.lock() = match &end {
             Ok(Err(End::NotLeader) | Ok(())) => None,
-            Ok(Err(end)) => Some(Err(end.to_string())),
-            Err(error) => Some(Err(error.to_string())),
+            Ok(Err(End::Unreachable(cause))) => {
+                Some(Err(messages::broker_unreachable(cause.to_string())))
+            }
+            Ok(Err(End::Refused(cause))) => Some(Err(messages::broker_refused(cause))),
+            Ok(Err(end)) => Some(Err(end.to_string().into())),
+            Err(error) => Some(Err(error.to_string().into())),
         };
         match end {
             Ok(Err(End::NotLeader)) => {

@@ -12,7 +12,7 @@ pub struct Figure {
     /// What this node has counted and not yet written to the log.
     pub unrecorded: Mutex<SourceProgress>,
     /// How the last attempt to connect to an MQTT broker ended.
-    pub health: Mutex<Option<Result<(), String>>>,
+    pub health: Mutex<Option<Result<(), schema::Text>>>,
     /// 1 while connected and subscribed.
     pub(crate) connected: AtomicU64,
     pub(crate) connections: AtomicU64,

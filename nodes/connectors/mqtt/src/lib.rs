@@ -13,6 +13,7 @@ mod cloud_event;
 mod connection;
 mod figures;
 mod granted;
+mod messages;
 mod publish;
 mod tls;
 mod wire;

@@ -29,7 +29,10 @@ pub(crate) async fn place<F: Future<Output = Result<String, Failure>>>(
         if can_release
             && let Err(error) = commit(notifier, CheckInStep::ReleaseCall { number }).await
         {
-            tracing::warn!(error = error.said, "a refused call still counts against its limits");
+            tracing::warn!(
+                error = error.said.as_str(),
+                "a refused call still counts against its limits"
+            );
         }
         if failure.is_busy {
             return Err(failure);

@@ -65,7 +65,7 @@ impl Channel {
         timeout: Duration,
         insecure: bool,
         secrets: Secrets<'_>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, schema::Text> {
         let ChannelSettings {
             name,
             roles,
@@ -84,10 +84,11 @@ impl Channel {
             return Err(format!(
                 "roles: {role:?} is neither a kind of relation nor one of {:?}",
                 cases::OFFICIAL
-            ));
+            )
+            .into());
         }
         if let Some(region) = regions.iter().find(|code| code.parse::<u64>().is_err()) {
-            return Err(format!("regions: {region:?} is not a region code"));
+            return Err(format!("regions: {region:?} is not a region code").into());
         }
         let (kind, transport): (_, Box<dyn Transport>) = match (&robot, &sms, &email, &call, &mqtt)
         {
@@ -107,15 +108,15 @@ impl Channel {
             (None, None, None, None, Some(mqtt)) => {
                 (MQTT, Box::new(Device::open(mqtt, timeout, insecure, secrets)?))
             }
-            _ => return Err("set exactly one of robot, sms, email, call and mqtt".to_owned()),
+            _ => return Err("set exactly one of robot, sms, email, call and mqtt".into()),
         };
         if matches!(kind, CALL | MQTT) && (reveal || roles.iter().any(|it| it != RESIDENT)) {
-            return Err("call and mqtt only ask residents: leave roles and reveal out".to_owned());
+            return Err("call and mqtt only ask residents: leave roles and reveal out".into());
         }
         let callback = sms.or(call).map(|it| Callback::open(&it, kind == CALL, secrets));
         let callback = callback.transpose()?.flatten();
         let rate = match (per_minute, robot.map(|robot| robot::rate(robot.service))) {
-            (Some(0), _) => return Err("per_minute must be 1 or more".to_owned()),
+            (Some(0), _) => return Err("per_minute must be 1 or more".into()),
             (own, Some((minute, second))) => {
                 Some(RateLimit::new(own.unwrap_or(minute).min(minute), second))
             }

@@ -84,7 +84,7 @@ impl Channels {
         &self,
         settings: &ChannelSettings,
         secrets: Secrets<'_>,
-    ) -> Result<Channel, String> {
+    ) -> Result<Channel, schema::Text> {
         let agent = self.agent(&settings.name, settings.ca_file.as_deref())?;
         Channel::open(
             settings,
@@ -95,7 +95,7 @@ impl Channels {
         )
     }
 
-    fn open_stored(&self, Stored { settings, secrets }: &Stored) -> Result<Channel, String> {
+    fn open_stored(&self, Stored { settings, secrets }: &Stored) -> Result<Channel, schema::Text> {
         if settings.reveal
             || settings.ca_file.is_some()
             || ((settings.email.is_some() || settings.mqtt.is_some())
@@ -103,13 +103,13 @@ impl Channels {
         {
             return Err(
                 "reveal, ca_file, and e-mail beside a proxy are set in the node's configuration"
-                    .to_owned(),
+                    .into(),
             );
         }
         if settings.name == WEBHOOK
             || self.outbox.channels.iter().any(|it| it.name == settings.name)
         {
-            return Err("the node's configuration has a channel of this name".to_owned());
+            return Err(crate::channel_texts::channel_name_taken());
         }
         self.open_one(settings, &|name| {
             let secret =
@@ -120,7 +120,7 @@ impl Channels {
         })
     }
 
-    fn open_sealed(&self, vault: &Vault, sealed: &[u8]) -> Result<Channel, String> {
+    fn open_sealed(&self, vault: &Vault, sealed: &[u8]) -> Result<Channel, schema::Text> {
         let stored =
             vault.decrypt(CONTEXT, sealed).ok().and_then(|it| serde_json::from_slice(&it).ok());
         let channel = self.open_stored(&stored.ok_or("it is damaged")?)?;
@@ -150,7 +150,7 @@ impl Channels {
             match self.open_sealed(&vault, sealed) {
                 Ok(channel) => open.push(Arc::new(channel)),
                 Err(error) => {
-                    tracing::error!(error, "this node cannot use a stored notice channel");
+                    tracing::error!(%error, "this node cannot use a stored notice channel");
                 }
             }
         }
@@ -179,7 +179,7 @@ pub fn seal_channel(
     notifier: &Notifier,
     vault: &Vault,
     request: proto::hearth::SetChannelRequest,
-) -> Result<Vec<u8>, String> {
+) -> Result<Vec<u8>, schema::Text> {
     let mut settings: serde_json::Map<_, _> =
         serde_json::from_str(&request.settings).map_err(|error| error.to_string())?;
     settings.insert("name".to_owned(), request.name.as_str().into());
@@ -190,8 +190,8 @@ pub fn seal_channel(
     if bytes.len() > SETTINGS_BYTES_MAX || others >= CHANNELS_MAX {
         return Err(format!(
             "there are up to {CHANNELS_MAX} channels, with {SETTINGS_BYTES_MAX} bytes of settings each"
-        ));
+        ).into());
     }
     notifier.channels.open_stored(&stored)?;
-    vault.encrypt(CONTEXT, bytes).map_err(|error| error.to_string())
+    vault.encrypt(CONTEXT, bytes).map_err(|error| error.to_string().into())
 }

@@ -27,6 +27,6 @@ impl Notifier {
         let found = self.channels.named(channel);
         let found = found.ok_or_else(|| format!("there is no channel {channel:?}"))?;
         let sent = found.transport.send_edition(edition, self.replica.raft().now_us());
-        sent.map_err(|failure| failure.said)
+        sent.map_err(|failure| failure.said.to_string())
     }
 }

@@ -8,6 +8,7 @@ mod aliyun;
 mod callback;
 mod calls;
 mod channel;
+mod channel_texts;
 mod channels;
 mod device;
 mod edition;
@@ -49,6 +50,7 @@ use channel::Channel;
 use config::outbox::WEBHOOK;
 use pauses::{Attempt, LOOK, Pauses};
 use replica::Replica;
+use schema::Text;
 use schema::identity::Identity;
 use state::Command;
 use std::collections::BTreeSet;
@@ -217,6 +219,7 @@ async fn supervise(notifier: Arc<Notifier>, in_flight_max: usize) {
 /// Runs for each channel on every node; only the leader delivers.
 async fn run(notifier: Arc<Notifier>, channel: Arc<Channel>, in_flight_max: usize) {
     let mut applied = notifier.replica.machine().watch_applied();
+    let mut leadership = notifier.replica.raft().leadership();
     let mut routed = notifier.routed.subscribe();
     let mut under_way: BTreeSet<String> = BTreeSet::new();
     let mut tasks: JoinSet<Attempt> = JoinSet::new();
@@ -257,7 +260,10 @@ async fn run(notifier: Arc<Notifier>, channel: Arc<Channel>, in_flight_max: usiz
                 _ => if tasks.is_empty() { under_way.clear() },
             },
             _ = routed.changed() => pauses.wake(),
-            moved = applied.changed() => if moved.is_err() { return },
+            moved = applied.changed(), if notifier.replica.raft().is_leader() => {
+                if moved.is_err() { return }
+            }
+            Ok(()) = leadership.changed() => {}
             () = tokio::time::sleep(LOOK) => {}
         }
     }
@@ -310,9 +316,9 @@ async fn deliver(
         Command::RecordDeliveries(vec![delivery])
     };
     let command = match sent {
-        Ok(provider_id) => record(Some(provider_id), String::new()),
+        Ok(provider_id) => record(Some(provider_id), Text::default()),
         Err(Failure { is_permanent: true, said: reason, .. }) => {
-            tracing::warn!(notice_id, error = reason, "a notice was refused and is given up");
+            tracing::warn!(notice_id, error = &*reason, "a notice was refused and is given up");
             Command::RouteNotices(vec![Routing {
                 notice_id: notice_id.clone(),
                 channels: Vec::new(),
@@ -323,7 +329,7 @@ async fn deliver(
             tracing::warn!(
                 notice_id,
                 attempt = attempt + unwritten,
-                error = failure.said,
+                error = failure.said.as_str(),
                 "a notice was not delivered"
             );
             let delivering = notifier.replica.machine().read().cases().casework.linkage.delivering;

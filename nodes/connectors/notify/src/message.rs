@@ -55,7 +55,7 @@ pub(super) fn body(notice: &Notice, content: &Content) -> String {
         if !notice.devices.is_empty() {
             put("devices", json!(notice.devices));
         }
-        put("reason", json!(notice.reason));
+        put("reason", json!(notice.reason.as_str()));
         if notice.due_us > 0 {
             put("due", json!(text(notice.due_us)));
         }
@@ -84,14 +84,14 @@ mod tests {
             dwelling_id: "w1".to_owned(),
             region: "990101".to_owned(),
             devices: Vec::new(),
-            reason: "two readings".to_owned(),
+            reason: "two readings".into(),
             raised_us: 1,
             due_us: 2,
             at_us: 1,
             attempts: 0,
             next_us: 1,
             lines: 1,
-            error: String::new(),
+            error: schema::Text::default(),
         }
     }
 

@@ -9,12 +9,13 @@ use cases::Notice;
 use config::outbox::WEBHOOK;
 use proto::hearth::{ListChannelsResponse, NoticeChannel};
 use schema::identity::{self, Identity};
-use schema::{Refusal, Severity};
+use schema::{Refusal, Severity, Text};
 use std::sync::atomic::Ordering;
 
 const DEVICE_BYTES_MAX: usize = 128;
 
-pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
+/// `write` makes a string of an error: [`Text::encode`] for a response that is rendered, or else its English.
+pub fn list_channels(notifier: &Notifier, write: fn(&Text) -> String) -> ListChannelsResponse {
     notifier.channels.follow(&notifier.replica);
     let unrouted = (!routing::is_active(notifier)).then_some(WEBHOOK);
     let outbox = notifier.replica.machine().read().cases().casework.outbox.clone();
@@ -32,7 +33,7 @@ pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
             sent: channel.sent.load(Ordering::Relaxed),
             failed: channel.failed.load(Ordering::Relaxed),
             waiting: waiting().count() as u64,
-            error: failed.map_or_default(|notice| notice.error.clone()),
+            error: failed.map_or_default(|notice| write(&notice.error)),
         }
     });
     ListChannelsResponse {
@@ -45,10 +46,10 @@ pub fn list_channels(notifier: &Notifier) -> ListChannelsResponse {
 }
 
 /// One blocking attempt, which is not stored. Returns why the receiver did not take it, if it did not.
-pub fn test_channel(notifier: &Notifier, name: &str, to: &str) -> Result<Option<String>, Refusal> {
+pub fn test_channel(notifier: &Notifier, name: &str, to: &str) -> Result<Option<Text>, Refusal> {
     let found = notifier.channels.named(name);
-    let channel = found.ok_or_else(|| Refusal::NotFound(format!("no channel {name:.64}")))?;
-    let invalid = |why: &str| Refusal::Invalid(why.to_owned());
+    let channel = found.ok_or_else(|| Refusal::not_found(format!("no channel {name:.64}")))?;
+    let invalid = |why: &str| Refusal::invalid(why.to_owned());
     let mut recipient = Identity::default();
     let now_us = notifier.replica.raft().now_us();
     let mut notice = test_notice(notifier.replica.fresh_id(TEST), now_us);
@@ -92,13 +93,13 @@ pub(crate) fn test_notice(notice_id: String, now_us: i64) -> Notice {
         dwelling_id: String::new(),
         region: String::new(),
         devices: Vec::new(),
-        reason: String::new(),
+        reason: Text::default(),
         raised_us: now_us,
         due_us: now_us + schema::calendar::MINUTE_US,
         at_us: now_us,
         attempts: 0,
         next_us: 0,
         lines: 0,
-        error: String::new(),
+        error: Text::default(),
     }
 }

@@ -179,7 +179,7 @@ mod tests {
                 notice_id: notice.notice_id.clone(),
                 attempt: notice.attempts + 1,
                 provider_id: Some("p".to_owned()),
-                error: String::new(),
+                error: schema::Text::default(),
             });
             let deliveries = deliveries.collect();
             self.done(&Command::RecordDeliveries(deliveries));

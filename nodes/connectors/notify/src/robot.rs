@@ -4,16 +4,17 @@
 //! - <https://open.dingtalk.com/document/orgapp/custom-robots-send-group-messages>
 //! - <https://open.feishu.cn/document/client-docs/bot-v3/add-custom-bot>
 
-use crate::Edition;
 use crate::channel::Secrets;
 use crate::transport::{
     Failure, HttpResponse, Outgoing, Transport, check_secret_url, hmac_sha256, url_encode,
 };
+use crate::{Edition, channel_texts};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use cases::{Notice, hears_the_minimum};
 use config::outbox::ChatService::{self, DingTalk, Feishu, WeCom};
 use config::outbox::RobotSettings;
+use schema::Text;
 use schema::identity::Identity;
 use serde_json::{Value, json};
 use ureq::Agent;
@@ -42,9 +43,9 @@ impl Robot {
         agent: Agent,
         insecure: bool,
         read_secret: Secrets<'_>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, Text> {
         if settings.service == WeCom && settings.secret_file.is_some() {
-            return Err("a WeCom robot has no signature: remove secret_file".to_owned());
+            return Err("a WeCom robot has no signature: remove secret_file".into());
         }
         let url = read_secret(&settings.url_file)?;
         check_secret_url(&url, insecure)?;
@@ -137,15 +138,14 @@ fn outcome(service: ChatService, response: &HttpResponse) -> Result<(), Failure>
     let status = response.check_status("the robot");
     let code = match code {
         None => {
-            return status
-                .and(Err(Failure::new("the robot's response has no result code".to_owned())));
+            return status.and(Err(Failure::new(channel_texts::robot_result_missing())));
         }
         Some(code) if code == 0 || status.as_ref().is_err_and(|failure| failure.is_busy) => {
             return status;
         }
         Some(code) => code,
     };
-    let text = |meaning: &str| format!("{service:?} error {code}: {meaning}");
+    let text = |meaning: &str| channel_texts::robot_refused(format!("{service:?}"), code, meaning);
     Err(match (service, code) {
         (WeCom | DingTalk, -1) => {
             Failure { is_busy: true, ..Failure::new(text("the service is busy")) }

@@ -1,8 +1,8 @@
 //! The leader replaces each new notice by one copy for each channel that reaches its recipient.
 
-use crate::Notifier;
 use crate::links::Link;
 use crate::pauses::{LOOK, Pauses};
+use crate::{Notifier, channel_texts};
 use cases::{Notice, Routing};
 use config::outbox::WEBHOOK;
 use state::Command;
@@ -10,8 +10,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 const NOTICES_PER_COMMAND: usize = 256;
-const UNREACHABLE: &str =
-    "no channel reaches this person: see hearth person set, and outbox.channels";
 
 /// Otherwise the webhook takes notices as they are.
 pub(crate) fn is_active(notifier: &Notifier) -> bool {
@@ -20,6 +18,7 @@ pub(crate) fn is_active(notifier: &Notifier) -> bool {
 
 pub(crate) async fn run(notifier: Arc<Notifier>) {
     let mut applied = notifier.replica.machine().watch_applied();
+    let mut leadership = notifier.replica.raft().leadership();
     let mut pauses = Pauses::default();
     loop {
         let is_routing = is_active(&notifier);
@@ -44,8 +43,12 @@ pub(crate) async fn run(notifier: Arc<Notifier>) {
                 notifier.routed.send_replace(());
             }
         }
-        if let Ok(Err(_)) = tokio::time::timeout(LOOK, applied.changed()).await {
-            return;
+        tokio::select! {
+            moved = applied.changed(), if notifier.replica.raft().is_leader() => {
+                if moved.is_err() { return }
+            }
+            Ok(()) = leadership.changed() => {}
+            () = tokio::time::sleep(LOOK) => {}
         }
     }
 }
@@ -60,6 +63,10 @@ fn route(notifier: &Notifier, notice: &Notice) -> Routing {
         .into_iter()
         .filter(|channel| channel.takes(&state, notice, recipient.as_ref(), has_link));
     let channels: Vec<String> = takers.map(|channel| channel.name.clone()).collect();
-    let reason = if channels.is_empty() { UNREACHABLE.to_owned() } else { channels.join(", ") };
+    let reason = if channels.is_empty() {
+        channel_texts::no_channel_reaches()
+    } else {
+        channels.join(", ").into()
+    };
     Routing { notice_id: notice.notice_id.clone(), channels, reason }
 }

@@ -39,7 +39,7 @@ pub(crate) struct Sms {
 }
 
 pub(crate) fn no_number() -> Failure {
-    Failure::new("the vault gives no mobile number".to_owned())
+    Failure::new(crate::channel_texts::recipient_without_mobile())
 }
 
 /// The first characters of a text.
@@ -60,11 +60,11 @@ impl Sms {
         agent: Agent,
         insecure: bool,
         read_secret: Secrets<'_>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, schema::Text> {
         let secret = settings.secret_file.as_deref().map(read_secret).transpose()?;
         let sms = Self { settings: settings.clone(), agent, secret, is_call };
         if if is_call { settings.aliyun.is_some() } else { settings.aliyun_ivr.is_some() } {
-            return Err("aliyun is for sms, and aliyun_ivr for call".to_owned());
+            return Err("aliyun is for sms, and aliyun_ivr for call".into());
         }
         if sms.is_aliyun() {
             let is_json = settings.body.as_ref().is_some_and(|it| it.trim_start().starts_with('{'));
@@ -74,32 +74,28 @@ impl Sms {
                 || settings.sign.is_some()
                 || !settings.headers.is_empty()
             {
-                return Err("aliyun needs a JSON body and code, and no sign or headers".to_owned());
+                return Err("aliyun needs a JSON body and code, and no sign or headers".into());
             }
             if sms.has(&["${link}"]) {
-                return Err("Aliyun takes no link in a variable: end its template with the address, and send ${token}".to_owned());
+                return Err("Aliyun takes no link in a variable: end its template with the address, and send ${token}".into());
             }
         } else if !sms.has(&["${phone}"]) {
-            return Err("no template contains ${phone}".to_owned());
+            return Err("no template contains ${phone}".into());
         } else if settings.callback.is_some() && !sms.has(&["${reference}"]) {
-            return Err("callback needs a template that contains ${reference}".to_owned());
+            return Err("callback needs a template that contains ${reference}".into());
         }
         if settings
             .code
             .as_ref()
             .is_some_and(|code| !code.starts_with('/') || settings.success.is_empty())
         {
-            return Err(
-                "code is a JSON pointer such as /code, and needs a list in success".to_owned()
-            );
+            return Err("code is a JSON pointer such as /code, and needs a list in success".into());
         }
         if settings.base64 && (settings.body.is_none() || sms.is_aliyun()) {
-            return Err("base64 needs a body, and is not for aliyun".to_owned());
+            return Err("base64 needs a body, and is not for aliyun".into());
         }
         if settings.characters == 0 || settings.variable_characters.is_some_and(|it| it < 8) {
-            return Err(
-                "characters must be 1 or more, and variable_characters 8 or more".to_owned()
-            );
+            return Err("characters must be 1 or more, and variable_characters 8 or more".into());
         }
         // A mistake in a template must show at the start, not at the first alarm.
         let notice = crate::overview::test_notice("trial".to_owned(), 0);
@@ -372,7 +368,7 @@ mod tests {
         );
     }
 
-    fn aliyun(more: &str) -> Result<Sms, String> {
+    fn aliyun(more: &str) -> Result<Sms, schema::Text> {
         let settings = format!(
             r#"url = "http://127.0.0.1:1"
             aliyun = {{ access_key_id = "dummy", sign_name = "s", template_code = "t" }}

@@ -2,7 +2,7 @@
 
 use crate::links::Link;
 use crate::reveal::Revealed;
-use cases::check_in::LATE_HELP;
+
 use cases::{CheckInResult, Notice, RESIDENT, hears_the_minimum};
 use replica::occupants::{self, Whereabouts};
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
@@ -160,7 +160,7 @@ fn about_check_in(state: &State, notice: &Notice) -> Option<&'static str> {
         return matches!(result?, CheckInResult::Well | CheckInResult::Moved)
             .then_some("已确认平安");
     }
-    let is_late_help = alert.history.iter().any(|it| it.reason.contains(LATE_HELP));
+    let is_late_help = alert.has_late_help();
     // Nobody was asked about what has reopened a case.
     match result.filter(|_| alert.reopened == 0) {
         Some(CheckInResult::Unanswered) if !is_late_help => Some("已询问，无人应答"),

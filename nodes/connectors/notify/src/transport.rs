@@ -1,10 +1,11 @@
 //! What the webhook, robots, SMS gateways and mail servers have in common.
 
-use crate::Edition;
 use crate::retry::retry_after_s;
 use crate::text::Content;
+use crate::{Edition, channel_texts};
 use cases::Notice;
 use hmac::{Hmac, KeyInit as _, Mac as _};
+use schema::Text;
 use schema::identity::Identity;
 use sha2::Sha256;
 use ureq::http::{Response, StatusCode, Uri, header};
@@ -52,7 +53,7 @@ pub(crate) trait Transport: Send + Sync {
 #[expect(clippy::struct_excessive_bools, reason = "each is a separate fact about the answer")]
 pub(crate) struct Failure {
     /// It is logged and stored, so it never quotes the provider, who may echo a number or a key.
-    pub(crate) said: String,
+    pub(crate) said: Text,
     /// It has no room now (429, 503): no fault of the notice, and none of its attempts.
     pub(crate) is_busy: bool,
     /// It wants less of everything (429).
@@ -66,15 +67,15 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    pub(crate) fn new(said: String) -> Self {
-        Self { said, ..Self::default() }
+    pub(crate) fn new(said: impl Into<Text>) -> Self {
+        Self { said: said.into(), ..Self::default() }
     }
 
-    pub(crate) fn permanent(said: String) -> Self {
+    pub(crate) fn permanent(said: impl Into<Text>) -> Self {
         Self { is_permanent: true, ..Self::new(said) }
     }
 
-    pub(crate) fn throttled(said: String, wait_s: u32) -> Self {
+    pub(crate) fn throttled(said: impl Into<Text>, wait_s: u32) -> Self {
         Self { is_busy: true, is_throttled: true, wait_s, ..Self::new(said) }
     }
 }
@@ -94,7 +95,7 @@ impl HttpResponse {
         let mut response = sent.map_err(|error| match error {
             // Its text would quote the URL.
             ureq::Error::BadUri(_) => Failure::new("the URL is invalid".to_owned()),
-            error => Failure::new(error.to_string()),
+            error => Failure::new(channel_texts::receiver_unreachable(error.to_string())),
         })?;
         let asked =
             response.headers().get(header::RETRY_AFTER).and_then(|value| value.to_str().ok());
@@ -114,7 +115,7 @@ impl HttpResponse {
             is_throttled,
             is_refused: self.status.is_client_error(),
             wait_s: self.retry_after_s,
-            ..Failure::new(format!("{receiver} answered {}", self.status))
+            ..Failure::new(channel_texts::receiver_answered(receiver, self.status.to_string()))
         })
     }
 }
@@ -146,7 +147,6 @@ pub(crate) fn url_encode(text: &str) -> String {
 }
 
 /// Checks a URL without quoting it.
-pub(crate) fn check_secret_url(url: &str, insecure: bool) -> Result<(), String> {
-    outgoing::check_address("", url, "", insecure)
-        .map_err(|_| "the URL must be https://host/path, or http to this machine".to_owned())
+pub(crate) fn check_secret_url(url: &str, insecure: bool) -> Result<(), Text> {
+    outgoing::check_address("", url, "", insecure).map_err(|_| channel_texts::channel_url())
 }

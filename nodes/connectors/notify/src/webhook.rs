@@ -12,6 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use cases::Notice;
 use config::outbox::OutboxSettings;
+use schema::Text;
 use schema::identity::Identity;
 use serde::Deserialize;
 use ureq::Agent;
@@ -46,7 +47,8 @@ struct Answer {
 fn check_status(response: &HttpResponse) -> Result<(), Failure> {
     response.check_status("the webhook").map_err(|mut failure| {
         if response.status == StatusCode::GONE {
-            failure.said += ": set outbox.webhook to where notices go now";
+            let advice = "set outbox.webhook to where notices go now".into();
+            failure.said = Text::join([failure.said, advice], ": ");
             failure.wait_s = failure.wait_s.max(GONE_S);
         }
         failure

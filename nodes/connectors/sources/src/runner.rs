@@ -8,7 +8,8 @@ use raft::ReadLevel;
 use registers::{SourcePosition, SourceProgress, SourceState};
 use replica::Replica;
 use replica::reading::reach_level;
-use state::{Command, Level};
+use schema::Text;
+use state::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -85,12 +86,12 @@ impl Context {
     ) -> Result<(), Error> {
         add(&self.counters.lost, count);
         tracing::warn!(source = self.counters.intake.name, count, "a source has lost data");
-        let error = format!("{LOST}{what}").chars().take(ERROR_CHARACTERS_MAX).collect();
-        self.record(position, error).await
+        let error: String = format!("{LOST}{what}").chars().take(ERROR_CHARACTERS_MAX).collect();
+        self.record(position, error.into()).await
     }
 
     /// Writes to the log only what has changed.
-    pub async fn record(&self, position: SourcePosition, error: String) -> Result<(), Error> {
+    pub async fn record(&self, position: SourcePosition, error: Text) -> Result<(), Error> {
         let known = self.state();
         let keeps_loss = error.is_empty()
             && known.error.starts_with(LOST)
@@ -115,10 +116,10 @@ impl Context {
         let error: String = error.chars().take(ERROR_CHARACTERS_MAX).collect();
         let known = self.state();
         add(&self.counters.failures, u64::from(!error.is_empty()));
-        if !error.is_empty() && error != known.error {
+        if !error.is_empty() && known.error != error {
             tracing::warn!(source, error, "a source fails");
         }
-        if let Err(error) = self.record(known.position, error).await {
+        if let Err(error) = self.record(known.position, error.into()).await {
             tracing::warn!(source, %error, "the state of a source was not committed");
         }
     }
@@ -189,7 +190,7 @@ async fn attempt(context: &Context, source: &mut dyn Source, every_s: u32) {
     let is_current = reach_level(&context.replica, ReadLevel::Linearizable).await.is_ok();
     let level = context.replica.machine().read().level();
     let mut pause_s = 1;
-    if is_current && level >= Level::V1 {
+    if is_current && level.is_writable() {
         let result = source.read(context).await;
         pause_s = if result.is_ok() { every_s } else { every_s.min(RETRY_MAX_S) };
         context.report(result).await;

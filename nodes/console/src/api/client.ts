@@ -1,6 +1,6 @@
 /** The public HTTP API. Its types are generated from the node's OpenAPI description. */
 
-import { t } from "../i18n";
+import { language, t } from "../i18n";
 import { navigate } from "../shell/location";
 import { Store } from "../store";
 import type { components, paths } from "./schema";
@@ -54,6 +54,7 @@ const unreachable = (): ApiError => new ApiError(0, t("服务器没有响应。"
 /** Fetches a route. Throws an `ApiError` unless the status is a success. */
 export async function request(path: string, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
+  headers.set("hearth-language", language);
   if (endpoint.origin && endpoint.token) headers.set("authorization", `Bearer ${endpoint.token}`);
   const purpose = (ABOUT_CASES.test(path) && purposes.cases) || purposes.chosen;
   if (purpose && !headers.has("hearth-purpose")) headers.set("hearth-purpose", purpose);

@@ -4,7 +4,6 @@ import { t } from "../i18n";
 import { cellAt, cellText, headingOf, namedRows, type NamedRow, type Rows } from "./figures";
 import { dateTime, number } from "./format";
 import { Empty } from "./layout";
-import { explain } from "./sentences";
 import { Table } from "./Table";
 
 const PAGE = 100;
@@ -37,7 +36,7 @@ export function FigureNotes({ figures }: { figures: Rows }): ReactNode {
       )}
       {figures.warnings?.map((warning) => (
         <p key={warning} className="alert alert-warning py-1 mb-2">
-          {explain(warning)}
+          {warning}
         </p>
       ))}
       {figures.protected && (

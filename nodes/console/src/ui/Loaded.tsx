@@ -3,26 +3,14 @@ import { Button, Spinner } from "react-bootstrap";
 import { ApiError } from "../api/client";
 import { t } from "../i18n";
 import { number, timeWithSeconds } from "./format";
-import { explain, generalError } from "./sentences";
-
-function headline(error: unknown): string {
-  const status = error instanceof ApiError ? error.status : 400;
-  if (status === 401) return generalError("unauthenticated");
-  if (status === 413) return generalError("limit_exceeded");
-  if (status === 501) return generalError("unimplemented");
-  if (status === 403) return generalError("permission_denied");
-  if (status === 404) return generalError("not_found");
-  if (status === 400 || status === 409) return generalError("refused");
-  if (error instanceof ApiError && error.isTransient) return generalError("unavailable");
-  return generalError("internal");
-}
+import { errorHeadline, errorText } from "./sentences";
 
 /** A failure, with the node's own explanation. */
 export function Problem({ error, retry }: { error: unknown; retry?: () => unknown }): ReactNode {
   return (
     <div role="alert" className="alert alert-danger problem">
-      <strong>{headline(error)}</strong>
-      <div>{explain(error)}</div>
+      <strong>{errorHeadline(error)}</strong>
+      <div>{errorText(error)}</div>
       {retry && (
         <Button size="sm" variant="secondary" className="mt-2" onClick={() => retry()}>
           {t("重试", "Try again")}

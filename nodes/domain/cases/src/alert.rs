@@ -9,7 +9,7 @@
 
 use super::{RULES, Triage};
 use imbl::{OrdMap, OrdSet};
-use schema::{Condition, Severity, words};
+use schema::{Condition, Severity, Text, words};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -42,7 +42,7 @@ pub struct Transition {
     pub event_us: i64,
     /// The time of the entry.
     pub at_us: i64,
-    pub reason: String,
+    pub reason: Text,
     pub log_index: u64,
 }
 

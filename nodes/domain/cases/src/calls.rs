@@ -2,16 +2,12 @@
 //! erasure and export cover it.
 
 use crate::retries::ActionId;
-use crate::{Actor, Alert, Transition, Writer};
-use schema::{At, Refusal, words};
+use crate::{Actor, Alert, Transition, Writer, messages, refusal_texts};
+use schema::{At, Refusal, Text, words};
 use serde::{Deserialize, Serialize};
 
 // Stored by position: new ones go last.
 words! { CallResult { Reached "reached", NoAnswer "no_answer", Busy "busy", WrongNumber "wrong_number" } }
-
-const PREFIX: &str = "call: ";
-const WHOM: &str = " [to ";
-const RESULT: &str = "] [outcome ";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
@@ -22,15 +18,19 @@ pub struct Call {
 }
 
 impl Call {
-    fn to_reason(&self) -> String {
-        format!("{PREFIX}{}{WHOM}{}{RESULT}{}]", self.note, self.whom, self.result.as_str())
+    fn to_reason(&self) -> Text {
+        messages::call_logged(&self.note, &self.whom, self.result.as_str())
     }
 
     /// The call that a line of the history records, if any.
     pub fn of(step: &Transition) -> Option<Self> {
-        let text = step.reason.strip_prefix(PREFIX)?.strip_suffix(']')?;
-        let (text, result) = text.rsplit_once(RESULT)?;
-        let (note, whom) = text.rsplit_once(WHOM)?;
+        if let Some([note, whom, result]) = step.fields_of("call_logged") {
+            let result = CallResult::parse(result)?;
+            return Some(Self { whom: whom.to_string(), result, note: note.to_string() });
+        }
+        let text = step.sentence()?.strip_prefix("call: ")?.strip_suffix(']')?;
+        let (text, result) = text.rsplit_once("] [outcome ")?;
+        let (note, whom) = text.rsplit_once(" [to ")?;
         let result = CallResult::parse(result)?;
         Some(Self { whom: whom.to_owned(), result, note: note.to_owned() })
     }
@@ -44,10 +44,11 @@ pub fn log_call(
     call: &Call,
 ) -> Result<Alert, Refusal> {
     if call.whom.trim().is_empty() || call.whom.contains(['[', ']']) {
-        return Err(Refusal::Invalid("say whom you called, without square brackets".to_owned()));
+        return Err(Refusal::invalid(refusal_texts::callee_required()));
     }
     let found = cases.alerts.get(alert_id).cloned();
-    let mut alert = found.ok_or_else(|| Refusal::NotFound(format!("no alert {alert_id:?}")))?;
+    let mut alert =
+        found.ok_or_else(|| Refusal::not_found(refusal_texts::alert_not_found(alert_id)))?;
     let reason = call.to_reason();
     let id = ActionId::new(action_id, &[actor, &reason], !cases.old_rules.accepts_stale_steps);
     if !id.is_retry_of(&alert.action_ids)? {
@@ -63,7 +64,7 @@ pub(crate) fn add_line(
     at: At,
     alert: &mut Alert,
     actor: &str,
-    reason: String,
+    reason: Text,
 ) {
     let role = alert.known_as(actor).map_or_default(|told| told.role.clone());
     let line = cases.said(at, alert, Actor { name: actor, role: &role }, reason);

@@ -3,8 +3,8 @@
 use super::notices::Telling;
 use crate::duty::Person;
 use crate::raise::Actor;
-use crate::{Alert, Writer};
-use schema::At;
+use crate::{Alert, Writer, messages};
+use schema::{At, Text};
 use std::collections::BTreeSet;
 
 /// Who has heard that it is over, and for which resident.
@@ -13,8 +13,8 @@ type Heard = BTreeSet<(String, String)>;
 impl Writer<'_> {
     /// Whom the news of a case has reached hears that it is over; the others need neither. The transition
     /// that says so has to be noted next.
-    pub fn tell_closed(&mut self, at: At, alert: &mut Alert, actor: Actor<'_>, reason: &str) {
-        self.withdraw_notices(at, &alert.alert_id, "the alert is closed");
+    pub fn tell_closed(&mut self, at: At, alert: &mut Alert, actor: Actor<'_>, reason: &Text) {
+        self.withdraw_notices(at, &alert.alert_id, &messages::notice_case_closed());
         if !self.casework.linkage.tell_closed {
             return;
         }
@@ -29,7 +29,7 @@ impl Writer<'_> {
                 let count = heard.len();
                 self.tell_end(at, &mut each, (actor.name, reason), &mut heard);
                 if heard.len() > count {
-                    let said = format!("told that {} is closed", alert.alert_id);
+                    let said = messages::told_of_closing(&alert.alert_id);
                     let line = self.said(at, &each, actor, said);
                     each.note(line);
                     self.keep_alert(each.clone());
@@ -43,7 +43,7 @@ impl Writer<'_> {
         &mut self,
         at: At,
         alert: &mut Alert,
-        (actor, reason): (&str, &str),
+        (actor, reason): (&str, &Text),
         heard: &mut Heard,
     ) {
         let reached = alert.told.iter().filter(|told| told.reached_us > 0);

@@ -1,7 +1,7 @@
 //! A consent that is withdrawn holds at once: also for what was on its way already.
 
 use crate::raise::MACHINE;
-use crate::{Alert, Writer};
+use crate::{Alert, Writer, messages};
 use schema::At;
 use std::collections::BTreeSet;
 
@@ -98,7 +98,7 @@ impl Writer<'_> {
             }
             if !barred.is_empty() {
                 let people = barred.into_iter().collect::<Vec<_>>().join(", ");
-                let why = format!("consent was withdrawn, told no more: {people}");
+                let why = messages::told_no_more(people);
                 let said = self.said(at, &alert, MACHINE, why);
                 alert.note(said);
                 self.keep_alert(alert);
@@ -118,7 +118,7 @@ impl Writer<'_> {
         });
         let ids: Vec<String> = may_not.map(|notice| notice.notice_id.clone()).collect();
         for id in ids {
-            self.withdraw_notice(at, &id, "consent was withdrawn");
+            self.withdraw_notice(at, &id, &messages::notice_without_consent());
         }
         self.bar_from_cases(at, people);
     }

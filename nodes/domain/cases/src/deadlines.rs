@@ -3,7 +3,7 @@
 
 use crate::notices::Telling;
 use crate::raise::MACHINE;
-use crate::{Alert, Category, Notice, Transition, Work, Writer};
+use crate::{Alert, Category, Notice, Transition, Work, Writer, messages};
 use schema::{At, Severity};
 
 /// The highest level there is to climb to.
@@ -11,8 +11,6 @@ const LEVEL_MAX: u32 = 3;
 /// How often, in seconds, the highest level hears of a ringing case that nobody has in hand, however
 /// seldom the linkage reminds.
 const CRITICAL_REMINDER_S: u32 = 180;
-/// What begins the line of an acknowledgement that did not come.
-const NOT_ANSWERED: &str = "no ack by ";
 /// Lines in a row that say so and stay in memory.
 const NOT_ANSWERED_MAX: usize = 4;
 
@@ -53,7 +51,7 @@ impl Writer<'_> {
     fn end_silence(&mut self, at: At, mut alert: Alert) {
         alert.silent_until_us = 0;
         self.set_due(&mut alert);
-        let said = self.said(at, &alert, MACHINE, "the silence ended".to_owned());
+        let said = self.said(at, &alert, MACHINE, messages::case_silence_ended());
         alert.note(said);
         self.keep_alert(alert);
     }
@@ -63,7 +61,7 @@ impl Writer<'_> {
     fn miss_deadline(&mut self, at: At, mut alert: Alert) {
         let (from, step) = (alert.work, awaited(alert.work));
         let due = self.casework.linkage.zone.or_utc().text(alert.due_us);
-        let missed = format!("no {step} by {due}");
+        let missed = messages::step_overdue(step, due);
         alert.miss(step);
         if alert.work == Work::L1Ack {
             alert.work = Work::L1Notified;
@@ -89,12 +87,12 @@ impl Writer<'_> {
         let told = self.tell_level(at, &mut alert, level, Telling { what, reason: &missed });
         if is_pressing {
             // While nothing gets through, one notice a person waits, and not one for every few minutes.
-            self.withdraw_overtaken(at, &alert, "a reminder takes its place");
+            self.withdraw_overtaken(at, &alert, &messages::notice_reminded());
             make_one_of_many(&mut alert);
         }
         let line = Transition {
             from: from.as_str().to_owned(),
-            ..self.said(at, &alert, MACHINE, format!("{missed}: told {told}"))
+            ..self.said(at, &alert, MACHINE, messages::recipients_told_because(missed, told))
         };
         alert.note(line);
         self.keep_alert(alert);
@@ -152,7 +150,7 @@ impl Writer<'_> {
 /// those before it. The table `alert_history` has them all.
 fn make_one_of_many(alert: &mut Alert) {
     let is_one = |line: &&Transition| {
-        line.actor_role == MACHINE.role && line.reason.starts_with(NOT_ANSWERED)
+        line.actor_role == MACHINE.role && line.is("step_overdue", "ack", "no ack by ")
     };
     let newest = alert.history.iter().rev().take(NOT_ANSWERED_MAX);
     if newest.filter(is_one).count() == NOT_ANSWERED_MAX {

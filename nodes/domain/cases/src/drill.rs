@@ -1,6 +1,6 @@
 //! A drill alarm tests the way from a device's registration to the people who are notified.
 
-use crate::{Alert, Raise, Writer};
+use crate::{Alert, Raise, Writer, messages};
 use schema::{At, Refusal, Severity};
 
 /// The kind of the case, and its model.
@@ -18,7 +18,7 @@ pub fn raise_drill(
     device: &str,
     actor: &str,
 ) -> Result<Alert, Refusal> {
-    let homeless = || Refusal::Precondition("this device is registered in no home".to_owned());
+    let homeless = || Refusal::precondition(crate::refusal_texts::device_homeless());
     let dwelling = cases.homes().dwelling_of_device(device).ok_or_else(homeless)?.to_owned();
     let mut raise = Raise {
         kind: DRILL.to_owned(),
@@ -30,7 +30,7 @@ pub fn raise_drill(
         event_us: 0,
         model: DRILL.to_owned(),
         version: String::new(),
-        reason: format!("a drill, started by {actor}"),
+        reason: messages::drill_started(actor),
         devices: vec![device.to_owned()],
         suppressed_by: String::new(),
     };

@@ -1,10 +1,10 @@
 //! Who is told of an alert at each level, and in words how they were found.
 
 use super::linkage::LEVELS;
-use crate::{Alert, Writer};
+use crate::{Alert, Writer, messages};
 use registers::Rows;
-use schema::civil;
 use schema::table::Cell;
+use schema::{Text, civil};
 
 /// People told at one level.
 const PEOPLE_MAX: usize = 16;
@@ -24,7 +24,19 @@ pub struct Person {
 pub struct Duty {
     pub people: Vec<Person>,
     /// For the audit line: where they stand in for others, or nobody is on duty.
-    pub said: Vec<String>,
+    pub said: Vec<Text>,
+}
+
+impl Person {
+    /// As a line of a history names them.
+    pub(crate) fn text(&self) -> Text {
+        messages::person_in_role(&self.key, &self.role)
+    }
+
+    /// The same, with a remark if their notice had no room.
+    pub(crate) fn told_text(&self, is_coming: bool) -> Text {
+        if is_coming { self.text() } else { messages::person_not_told(self.text()) }
+    }
 }
 
 impl Duty {
@@ -58,7 +70,7 @@ impl Writer<'_> {
         if duty.people.is_empty() {
             let at = level.clamp(1, LEVELS) as usize - 1;
             let recipient = self.casework.linkage.fallback[at].clone();
-            duty.said.push(format!("nobody is on duty, fall-back recipient {recipient}"));
+            duty.said.push(messages::nobody_on_duty(&recipient));
             duty.add(&recipient, "fallback");
         }
         duty
@@ -118,7 +130,7 @@ impl Writer<'_> {
             duty.said.extend(found.said);
             if found.people.is_empty() {
                 let place = if roster.region.is_empty() { "everywhere" } else { &roster.region };
-                duty.said.push(format!("nobody on the roster of {place}"));
+                duty.said.push(messages::roster_empty(place));
                 continue;
             }
             for person in &found.people {

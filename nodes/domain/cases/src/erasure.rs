@@ -1,9 +1,9 @@
 //! Takes an erased person out of cases, notices and silences.
 
 use crate::raise::MACHINE;
-use crate::{Action, Alert, CaseStep, Writer};
+use crate::{Action, Alert, CaseStep, Writer, history, messages};
 use registers::Homes;
-use schema::personal::{ERASED, blank_mention, mentions};
+use schema::personal::{blank_mention, mentions};
 use schema::{At, Severity};
 use std::collections::BTreeSet;
 
@@ -26,12 +26,17 @@ impl Alert {
             for text in [&mut self.resident_key, &mut self.outcome, &mut self.reference] {
                 text.clear();
             }
-            self.history.iter_mut().for_each(|step| ERASED.clone_into(&mut step.reason));
+            for step in &mut self.history {
+                step.reason = messages::case_line_erased();
+            }
             self.told.retain(|told| !told.is_barred);
         }
         self.told.retain(|told| told.person != key);
-        let steps = self.history.iter_mut().flat_map(|step| [&mut step.actor, &mut step.reason]);
-        for text in steps.chain([&mut self.assignee, &mut self.outcome, &mut self.reference]) {
+        for step in &mut self.history {
+            blank_mention(&mut step.actor, key);
+            history::blank_mention(&mut step.reason, key);
+        }
+        for text in [&mut self.assignee, &mut self.outcome, &mut self.reference] {
             blank_mention(text, key);
         }
     }
@@ -66,7 +71,7 @@ pub fn erase(cases: &mut Writer<'_>, at: At, key: &str, places: &[String]) {
         if old.outlasts_erasure(cases.homes()) {
             let others = cases.homes().residents_of_dwelling(&alert.dwelling_id);
             alert.resident_key.extend(others.first().copied());
-            let step = cases.said(at, &alert, MACHINE, "a resident was erased".to_owned());
+            let step = cases.said(at, &alert, MACHINE, messages::case_resident_erased());
             alert.note(step);
             cases.keep_alert(alert);
         } else {
@@ -84,7 +89,7 @@ pub fn erase(cases: &mut Writer<'_>, at: At, key: &str, places: &[String]) {
             notice.resident_key.clone_from(&alert.resident_key);
             notice.reason.clear();
         }
-        blank_mention(&mut notice.reason, key);
+        history::blank_mention(&mut notice.reason, key);
         notice.person != key
     });
     cases
@@ -113,6 +118,6 @@ fn reopen_merged(cases: &mut Writer<'_>, at: At, key: &str) {
     }
     for step in steps {
         // Refused if the home has another open case of the kind.
-        drop(cases.step_case(at, &step, None));
+        drop(cases.step_case(at, &step));
     }
 }

@@ -96,11 +96,11 @@ impl Evacuation {
             return Ok(());
         }
         if !self.is_open() {
-            return Err(Refusal::Precondition("this evacuation has ended".to_owned()));
+            return Err(Refusal::precondition(crate::refusal_texts::evacuation_ended()));
         }
         let building = population.building_of(&resident);
         if !self.buildings.iter().any(|it| Some(it.as_str()) == building) {
-            return Err(Refusal::NotFound("this person is not on the roll".to_owned()));
+            return Err(Refusal::not_found(crate::refusal_texts::not_on_roll()));
         }
         if mark.at_us == 0 || mark.at_us > at.time_us {
             mark.at_us = at.time_us;
@@ -145,7 +145,7 @@ impl Evacuations {
         step: EvacuationStep,
         compares_content: bool,
     ) -> Result<(), Refusal> {
-        let unknown = || Refusal::NotFound(format!("no evacuation {id:?}"));
+        let unknown = || Refusal::not_found(format!("no evacuation {id:?}"));
         match step {
             EvacuationStep::Start { title, buildings, actor } => {
                 let new = Evacuation { title, buildings, ..Evacuation::default() };
@@ -176,21 +176,21 @@ impl Evacuations {
             if (&known.title, &known.buildings) == (&new.title, &new.buildings) {
                 return Ok(());
             }
-            return Err(Refusal::Precondition("another evacuation has this id".to_owned()));
+            return Err(Refusal::precondition("another evacuation has this id"));
         }
         if !(1..=BUILDINGS_MAX).contains(&new.buildings.len()) {
-            return Err(Refusal::Invalid(format!("pick 1 to {BUILDINGS_MAX} buildings")));
+            return Err(Refusal::invalid(crate::refusal_texts::building_count(BUILDINGS_MAX)));
         }
         let open = || self.0.values().filter(|it| it.is_open());
         // Two rolls of one building would each show a part of the count.
         for other in open() {
             if let Some(shared) = new.buildings.iter().find(|it| other.buildings.contains(it)) {
-                let why = format!("building {shared} is in an open evacuation already");
-                return Err(Refusal::Precondition(why));
+                let why = crate::refusal_texts::building_in_evacuation(shared);
+                return Err(Refusal::precondition(why));
             }
         }
         if open().count() >= OPEN_MAX {
-            return Err(Refusal::Exhausted(format!("{OPEN_MAX} evacuations are open: end one")));
+            return Err(Refusal::exhausted(format!("{OPEN_MAX} evacuations are open: end one")));
         }
         (new.started_us, new.log_index) = (at.time_us, at.index);
         self.0.insert(id.to_owned(), new);

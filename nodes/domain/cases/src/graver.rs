@@ -2,14 +2,11 @@
 //! told of the lesser one hears of it once.
 
 use super::linkage::LEVELS;
-use super::notices::{NOT_TOLD, Telling};
+use super::notices::Telling;
 use crate::duty::Person;
 use crate::raise::Hazard;
-use crate::{Alert, Told, Writer};
-use schema::{At, OUTAGE};
-
-/// In the line of the history that says so.
-pub(crate) const FROM_NOW_ON: &str = " from now on";
+use crate::{Alert, Told, Writer, messages};
+use schema::{At, OUTAGE, Text};
 
 /// Whom an addition to a case makes a difference to.
 #[derive(Clone, Copy, Debug)]
@@ -26,7 +23,7 @@ pub(super) struct Audience<'a> {
 impl Writer<'_> {
     /// Gives a case the severity and the kind of a graver hazard; `merged` is the case that it comes from, if
     /// any. Says so in words for the history, or nothing where the case is as grave as that.
-    pub fn take_over(&self, alert: &mut Alert, hazard: Hazard<'_>, merged: &str) -> Option<String> {
+    pub fn take_over(&self, alert: &mut Alert, hazard: Hazard<'_>, merged: &str) -> Option<Text> {
         if hazard.severity >= alert.severity {
             return None;
         }
@@ -39,11 +36,11 @@ impl Writer<'_> {
         let is_free = other.is_none_or(|it| it.alert_id == alert.alert_id || it.alert_id == merged);
         let is_outage = [alert.kind.as_str(), hazard.kind].contains(&OUTAGE);
         if hazard.kind == alert.kind || !is_free || is_outage {
-            return Some(format!("; {}{FROM_NOW_ON}", alert.severity.as_str()));
+            return Some(messages::severity_raised(alert.severity.as_str()));
         }
         let before = std::mem::replace(&mut alert.kind, hazard.kind.to_owned());
         alert.once.retain(|kind| *kind != alert.kind && *kind != before);
-        let said = format!("; {}{FROM_NOW_ON}, no longer {before}", alert.kind);
+        let said = messages::kind_replaced(&alert.kind, &before);
         alert.once.push(before);
         Some(said)
     }
@@ -56,7 +53,7 @@ impl Writer<'_> {
         alert: &mut Alert,
         audience: Audience<'_>,
         telling: Telling<'_>,
-    ) -> String {
+    ) -> Vec<Text> {
         let mut said = Vec::new();
         for level in (1..=LEVELS).rev() {
             let knows = alert.told_us.get(level as usize - 1).is_some_and(|us| *us > 0);
@@ -64,14 +61,14 @@ impl Writer<'_> {
                 said.extend(self.tell_again(at, alert, (level, knows), audience, telling));
             }
             if !knows && audience.wanted.contains(&level) {
-                said.push(format!("told {}", self.tell_level(at, alert, level, telling)));
+                said.push(messages::recipients_told(self.tell_level(at, alert, level, telling)));
             }
         }
         if audience.is_renamed {
-            self.withdraw_overtaken(at, alert, "the case became graver");
+            self.withdraw_overtaken(at, alert, &messages::notice_case_graver());
         }
         said.reverse();
-        if said.is_empty() { String::new() } else { format!("; {}", said.join("; ")) }
+        said
     }
 
     /// Who was told of the lesser hazard at a level, or has the case in hand, hears of the graver one.
@@ -82,7 +79,7 @@ impl Writer<'_> {
         (level, knows): (u32, bool),
         audience: Audience<'_>,
         telling: Telling<'_>,
-    ) -> Option<String> {
+    ) -> Option<Text> {
         let mut said = Vec::new();
         for told in alert.told.clone().into_iter().filter(|told| told.level == level) {
             let is_theirs = knows || told.person == alert.assignee;
@@ -98,9 +95,13 @@ impl Writer<'_> {
             }
             let person = Person { key: told.person, role: told.role };
             let is_coming = self.tell_person(at, alert, &person, level, telling);
-            let but = if is_coming { "" } else { NOT_TOLD };
-            said.push(format!("{} ({}){but}", person.key, person.role));
+            said.push(person.told_text(is_coming));
         }
-        (!said.is_empty()).then(|| format!("told again level {level}: {}", said.join(", ")))
+        (!said.is_empty()).then(|| {
+            messages::recipients_told_again(messages::level_recipients(
+                level,
+                Text::join(said, ", "),
+            ))
+        })
     }
 }

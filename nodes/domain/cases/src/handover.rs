@@ -2,10 +2,10 @@
 
 use crate::calls::add_line;
 use crate::raise::MACHINE;
-use crate::{Action, Alert, Transition, Work, Writer};
+use crate::{Action, Alert, Transition, Work, Writer, messages};
 use imbl::Vector;
 use schema::personal::blank_mention;
-use schema::{At, Refusal};
+use schema::{At, Refusal, Text};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -42,11 +42,11 @@ impl Alert {
             let is_step = line.from != line.to;
             match Work::parse(&line.to) {
                 Some(Work::New | Work::L1Notified) => follower = "",
-                Some(Work::L1Ack) if line.reason.starts_with(Action::Reassign.as_str()) => {
+                Some(Work::L1Ack) if line.is_step(Action::Reassign) => {
                     follower = "";
                 }
                 Some(Work::L1Ack | Work::Dispatched) if is_step => follower = &line.actor,
-                _ if line.reason == accepted(follower, &line.actor) => follower = &line.actor,
+                _ if is_accepted_from(line, follower) => follower = &line.actor,
                 _ => {}
             }
         }
@@ -55,8 +55,11 @@ impl Alert {
 }
 
 /// The line that a handover adds to each of its cases.
-fn accepted(from: &str, to: &str) -> String {
-    format!("handover: from {from} to {to}")
+fn is_accepted_from(line: &Transition, from: &str) -> bool {
+    line.fields_of("case_handed_over").is_some_and(|it| *it == [from, &line.actor])
+        || line
+            .sentence()
+            .is_some_and(|it| it == format!("handover: from {from} to {}", line.actor))
 }
 
 impl Handovers {
@@ -74,13 +77,13 @@ impl Handovers {
             if (&known.from, &known.to, &known.note) == (&offer.from, &offer.to, &offer.note) {
                 return Ok(());
             }
-            return Err(Refusal::Precondition("another handover has this id".to_owned()));
+            return Err(Refusal::precondition("another handover has this id"));
         }
         if offer.cases.len() > CASES_MAX {
-            return Err(Refusal::Invalid(format!("a handover has at most {CASES_MAX} cases")));
+            return Err(Refusal::invalid(crate::refusal_texts::handover_too_large(CASES_MAX)));
         }
         if offer.from == offer.to {
-            return Err(Refusal::Invalid("hand over to somebody else".to_owned()));
+            return Err(Refusal::invalid(crate::refusal_texts::handover_to_self()));
         }
         self.0.push_back(Arc::new(Handover { at_us: at.time_us, ..offer }));
         if self.0.len() > KEPT_MAX {
@@ -98,20 +101,20 @@ impl Handovers {
         actor: &str,
     ) -> Result<(), Refusal> {
         let found = self.0.iter_mut().find(|it| it.id == id);
-        let handover = found.ok_or_else(|| Refusal::NotFound(format!("no handover {id:?}")))?;
+        let handover = found.ok_or_else(|| Refusal::not_found(format!("no handover {id:?}")))?;
         let Handover { from, to, accepted_by, .. } = &**handover;
         if accepted_by == actor {
             return Ok(());
         }
-        let refuse = |why: String| Err(Refusal::Precondition(why));
+        let refuse = |why: Text| Err(Refusal::precondition(why));
         if !accepted_by.is_empty() {
-            return refuse(format!("{accepted_by} has accepted this handover already"));
+            return refuse(crate::refusal_texts::handover_accepted(accepted_by));
         }
         if from == actor {
-            return refuse("somebody else has to accept your handover".to_owned());
+            return refuse(crate::refusal_texts::handover_accepted_by_self());
         }
         if !to.is_empty() && to != actor {
-            return refuse(format!("this handover is for {to}"));
+            return refuse(crate::refusal_texts::handover_for_another(to));
         }
         for id in &handover.cases {
             let open = cases.alerts.get(id).filter(|alert| alert.is_open());
@@ -119,7 +122,7 @@ impl Handovers {
             if alert.assignee == *from {
                 actor.clone_into(&mut alert.assignee);
             }
-            add_line(cases, at, &mut alert, actor, accepted(from, actor));
+            add_line(cases, at, &mut alert, actor, messages::case_handed_over(from, actor));
         }
         let handover = Arc::make_mut(handover);
         actor.clone_into(&mut handover.accepted_by);
@@ -147,7 +150,7 @@ pub fn release_case(cases: &mut Writer<'_>, at: At, id: &str) {
         alert.work = Work::L1Notified;
         cases.set_due(&mut alert);
     }
-    let line = cases.said(at, &alert, MACHINE, format!("released: {holder} has lost access"));
+    let line = cases.said(at, &alert, MACHINE, messages::case_released(holder));
     alert.note(Transition { from: from.as_str().to_owned(), ..line });
     cases.keep_alert(alert);
 }

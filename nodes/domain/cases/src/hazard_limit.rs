@@ -3,7 +3,7 @@
 
 use super::silences::{Scope, SilenceWanted};
 use crate::triage::DANGERS;
-use crate::{Alert, Category, Hazard, RULES, Writer};
+use crate::{Alert, Category, Hazard, RULES, Writer, refusal_texts};
 use schema::{EntityKind, Refusal, Severity};
 
 /// A name by which something is silenced.
@@ -46,13 +46,11 @@ impl Writer<'_> {
         if asked_s <= left_s {
             return Ok(asked_s * 1_000_000);
         }
-        let limit = format!("alert {} may be silenced for {limit_s} seconds", alert.alert_id);
-        Err(Refusal::Invalid(if is_counted {
-            format!(
-                "{limit} from the first time on, {silent_s} seconds ago: for {left_s} more, not {asked_s}"
-            )
+        let id = &alert.alert_id;
+        Err(Refusal::invalid(if is_counted {
+            refusal_texts::silence_partly_used(id, limit_s, silent_s, left_s, asked_s)
         } else {
-            format!("{limit}, not {asked_s}")
+            refusal_texts::silence_too_long(id, limit_s, asked_s)
         }))
     }
 
@@ -89,14 +87,12 @@ impl Writer<'_> {
         }
         let kinds = wanted.kinds.join(", ");
         let (limit_s, asked_s) = (maintenance.hazard_max_s, wanted.for_s);
-        Err(Refusal::Invalid(if silent_s == 0 {
-            format!("{kinds} may be silenced for {limit_s} seconds, not {asked_s}")
+        Err(Refusal::invalid(if silent_s == 0 {
+            refusal_texts::hazard_silence_too_long(kinds, limit_s, asked_s)
         } else {
-            format!(
-                "{kinds} may be silenced for {limit_s} seconds, began to be {silent_s} seconds ago, \
-                 and may be for {left_s} more, not {asked_s}; after {} seconds without a silence \
-                 that begins anew",
-                maintenance.hazard_pause_s
+            let pause_s = maintenance.hazard_pause_s;
+            refusal_texts::hazard_silence_partly_used(
+                kinds, limit_s, silent_s, left_s, asked_s, pause_s,
             )
         }))
     }

@@ -5,9 +5,9 @@
 
 use super::moment::{LocalTime, Minute};
 use crate::triage::DEVICES;
-use crate::{CheckInPolicy, Work};
+use crate::{CheckInPolicy, Work, linkage_texts as texts};
 use schema::Zone;
-use schema::{Deadlines, OUTAGE, Severity};
+use schema::{Deadlines, OUTAGE, Severity, Text};
 use serde::{Deserialize, Serialize};
 
 /// Levels there are: 1 family and neighbours, 2 the community's grid, 3 the district centre.
@@ -23,7 +23,7 @@ const ATTEMPTS_MAX: u32 = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct LinkageError(pub String);
+pub struct LinkageError(pub Text);
 
 /// A part of the week with a name, in local time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,10 +135,16 @@ pub struct Linkage {
     pub tell_closed: bool,
     pub delivering: Delivering,
     #[serde(
-        with = "crate::check_in::text_only",
+        serialize_with = "schema::added::serialize",
+        deserialize_with = "read_check_in",
         skip_serializing_if = "CheckInPolicy::is_default"
     )]
     pub check_in: CheckInPolicy,
+}
+
+/// A form that switches check-ins off sends null.
+fn read_check_in<'de, D: serde::Deserializer<'de>>(from: D) -> Result<CheckInPolicy, D::Error> {
+    schema::added::deserialize(from).map(Option::unwrap_or_default)
 }
 
 fn level_one() -> Vec<u32> {
@@ -260,13 +266,10 @@ impl Linkage {
 
     /// Refuses what could not be followed; says what to write instead.
     pub fn check(&self) -> Result<(), LinkageError> {
-        let fail = |said: String| Err(LinkageError(said));
+        let fail = |said: Text| Err(LinkageError(said));
         // The smallest number of all has no opposite and passes: what the log takes stays as released.
         if self.utc_offset_min.wrapping_abs() > 14 * 60 {
-            return fail(format!(
-                "utc_offset_min is {}: at most 840 either way",
-                self.utc_offset_min
-            ));
+            return fail(texts::linkage_utc_offset(self.utc_offset_min));
         }
         for (what, count, limit) in [
             ("bands", self.bands.len(), BANDS_MAX),
@@ -274,19 +277,19 @@ impl Linkage {
             ("same_hazard", self.same_hazard.len(), WORDS_MAX),
         ] {
             if count > limit {
-                return fail(format!("{what} may have {limit} entries, it has {count}"));
+                return fail(texts::linkage_too_many(what, limit, count));
             }
         }
         for band in &self.bands {
             check_name("a band's name", &band.name)?;
             check_days(&band.days)?;
             if self.bands.iter().filter(|other| other.name == band.name).count() > 1 {
-                return fail(format!("two bands are called {:?}", band.name));
+                return fail(texts::linkage_bands_same(&band.name));
             }
         }
         for (at, policy) in self.policies.iter().enumerate() {
             self.check_policy(policy)
-                .map_err(|error| LinkageError(format!("policy {}: {error}", at + 1)))?;
+                .map_err(|error| LinkageError(texts::linkage_policy_refused(at + 1, error.0)))?;
         }
         for each in self.same_hazard.iter().flatten() {
             check_name("a kind", each)?;
@@ -296,26 +299,23 @@ impl Linkage {
         }
         let delivering = &self.delivering;
         if !(1..=ATTEMPTS_MAX).contains(&delivering.attempts_max) {
-            return fail(format!("delivering.attempts_max must be 1 to {ATTEMPTS_MAX}"));
+            return fail(texts::linkage_attempts(ATTEMPTS_MAX));
         }
         if delivering.pause_s == 0
             || delivering.pause_max_s < delivering.pause_s
             || !(1..=SECONDS_MAX).contains(&delivering.give_up_s)
         {
-            return fail(
-                "delivering: pause_s must be 1 or more, pause_max_s no less, give_up_s 1 second to 31 days"
-                    .to_owned(),
-            );
+            return fail(texts::linkage_pauses());
         }
         if self.reminder_s < 60 {
-            return fail("reminder_s must be 60 or more".to_owned());
+            return fail(texts::linkage_reminder());
         }
         self.check_in.check()
     }
 
     fn check_policy(&self, policy: &Policy) -> Result<(), LinkageError> {
         if policy.kinds.len().max(policy.bands.len()).max(policy.tell_at_once.len()) > WORDS_MAX {
-            return Err(LinkageError(format!("a list may have {WORDS_MAX} entries")));
+            return Err(LinkageError(texts::linkage_list_too_long(WORDS_MAX)));
         }
         for kind in &policy.kinds {
             check_name("a kind", kind)?;
@@ -323,9 +323,7 @@ impl Linkage {
         self.check_bands(&policy.bands)?;
         if let Some(level) = policy.tell_at_once.iter().find(|level| !(1..=LEVELS).contains(level))
         {
-            return Err(LinkageError(format!(
-                "tell_at_once names level {level}: there are 1, 2, 3"
-            )));
+            return Err(LinkageError(texts::linkage_level_unknown(*level)));
         }
         let Some(deadlines) = &policy.deadlines else { return Ok(()) };
         for (name, seconds) in [
@@ -336,7 +334,7 @@ impl Linkage {
             ("verify_s", deadlines.verify_s),
         ] {
             if seconds.iter().any(|each| !(1..=SECONDS_MAX).contains(each)) {
-                return Err(LinkageError(format!("{name} must be 1 second to 31 days")));
+                return Err(LinkageError(texts::linkage_deadline(name)));
             }
         }
         Ok(())
@@ -344,15 +342,13 @@ impl Linkage {
 
     pub(super) fn check_bands(&self, names: &[String]) -> Result<(), LinkageError> {
         let unknown = names.iter().find(|name| self.bands.iter().all(|band| band.name != **name));
-        unknown.map_or(Ok(()), |name| {
-            Err(LinkageError(format!("band {name:?} is not among the linkage's bands")))
-        })
+        unknown.map_or(Ok(()), |name| Err(LinkageError(texts::linkage_band_unknown(name))))
     }
 }
 
 pub(super) fn check_name(what: &str, name: &str) -> Result<(), LinkageError> {
     if name.is_empty() || name.len() > NAME_BYTES_MAX || name.chars().any(char::is_control) {
-        let said = format!("{what} must have 1 to {NAME_BYTES_MAX} bytes of plain text: {name:?}");
+        let said = texts::linkage_name(what, NAME_BYTES_MAX, name);
         return Err(LinkageError(said));
     }
     Ok(())
@@ -360,7 +356,7 @@ pub(super) fn check_name(what: &str, name: &str) -> Result<(), LinkageError> {
 
 pub(super) fn check_days(days: &[u8]) -> Result<(), LinkageError> {
     if days.len() > 7 || days.iter().any(|day| !(1..=7).contains(day)) {
-        return Err(LinkageError("days are 1 (Monday) to 7 (Sunday)".to_owned()));
+        return Err(LinkageError(texts::linkage_days()));
     }
     Ok(())
 }

@@ -3,10 +3,13 @@
 use super::graver::Audience;
 use super::notices::Telling;
 use crate::alert::EVIDENCE_MAX;
+use crate::history::with_remarks;
 use crate::new_alarm::{note_while_ringing, ring_again};
 use crate::raise::{Actor, Hazard, MACHINE, RULES, Raise};
-use crate::{Alert, Category, CheckInResult, Told, Transition, Work, Writer};
-use schema::{At, Condition, Refusal};
+use crate::{
+    Alert, Category, CheckInResult, Told, Transition, Work, Writer, messages, refusal_texts,
+};
+use schema::{At, Condition, Refusal, Text};
 
 /// What comes to an open case from elsewhere.
 struct Addition<'a> {
@@ -128,7 +131,7 @@ impl Writer<'_> {
             alert.log_index = at.index;
             return self.keep_alert(alert);
         }
-        let reason = format!("{}: {}", raise.kind, raise.reason);
+        let reason = messages::finding_added(&raise.kind, &raise.reason);
         self.absorb(at, &mut alert, &addition, (MACHINE, &reason));
         self.keep_alert(alert);
     }
@@ -140,14 +143,15 @@ impl Writer<'_> {
         at: At,
         alert_id: &str,
         model: &str,
-        (resident, reason): (&str, &str),
+        (resident, reason): (&str, &Text),
     ) {
         let about = format!("found of {resident}: ");
-        let is_said = |line: &Transition| line.actor == model && line.reason.starts_with(&about);
+        let is_said =
+            |line: &Transition| line.actor == model && line.is("finding_about", resident, &about);
         let open = self.alerts.get(alert_id).filter(|open| !open.history.iter().any(is_said));
         let Some(mut alert) = open.cloned() else { return };
         let by = Actor { name: model, role: MACHINE.role };
-        let line = self.said(at, &alert, by, format!("{about}{reason}"));
+        let line = self.said(at, &alert, by, messages::finding_about(resident, reason));
         alert.note(line);
         self.keep_alert(alert);
     }
@@ -158,7 +162,7 @@ impl Writer<'_> {
         at: At,
         alert: &mut Alert,
         addition: &Addition<'_>,
-        (actor, reason): (Actor<'_>, &str),
+        (actor, reason): (Actor<'_>, &Text),
     ) {
         if alert.is_checking_in() {
             crate::check_in::ring(self, at, alert, CheckInResult::Overtaken, None);
@@ -177,7 +181,7 @@ impl Writer<'_> {
         let Hazard { kind, level, .. } = addition.hazard;
         let linkage = std::sync::Arc::clone(&self.casework.linkage);
         let wanted = linkage.told_at_once(kind, alert.severity, level, self.clock_us);
-        let mut said = format!("{reason}{}", graver.as_deref().unwrap_or_default());
+        let mut remarks = Vec::from_iter(graver);
         if alert.suppressed_by.is_empty() {
             let audience = Audience {
                 wanted: &wanted,
@@ -186,9 +190,9 @@ impl Writer<'_> {
                 actor: actor.name,
             };
             let telling = Telling { what: "raised", reason };
-            said += &self.tell_of_addition(at, alert, audience, telling);
+            remarks.extend(self.tell_of_addition(at, alert, audience, telling));
         }
-        let line = self.said(at, alert, actor, said);
+        let line = self.said(at, alert, actor, with_remarks(reason.clone(), remarks));
         alert.note(line);
         alert.log_index = at.index;
     }
@@ -202,30 +206,25 @@ impl Writer<'_> {
         (actor, note): (Actor<'_>, &str),
     ) -> Result<(), Refusal> {
         if into == merged.alert_id {
-            let said = "an alert cannot be merged into itself".to_owned();
-            return Err(Refusal::Precondition(said));
+            return Err(Refusal::precondition(refusal_texts::merge_into_self()));
         }
         let Some(mut target) = self.alerts.get(into).cloned() else {
-            let said = format!("no alert {into:?} to merge into: name one with `into`");
-            return Err(Refusal::NotFound(said));
+            return Err(Refusal::not_found(refusal_texts::merge_target_unknown(into)));
         };
         if !target.is_open() {
-            let said = format!("alert {into} is closed: merge into an open one");
-            return Err(Refusal::Precondition(said));
+            return Err(Refusal::precondition(refusal_texts::merge_into_closed(into)));
         }
         if crate::drill::is_drill(&target) != crate::drill::is_drill(merged) {
-            return Err(Refusal::Precondition(
-                "a drill is never merged with a real case".to_owned(),
-            ));
+            return Err(Refusal::precondition(refusal_texts::merge_with_drill()));
         }
         if self.triage().is_some_and(|triage| {
             (triage.category(merged), triage.category(&target))
                 == (Category::Danger, Category::Upkeep)
         }) {
-            let why = format!("alert {into} is upkeep and wakes nobody: merge it into this one");
-            return Err(Refusal::Precondition(why));
+            return Err(Refusal::precondition(refusal_texts::merge_into_upkeep(into)));
         }
-        let reason = format!("merge: {} is a duplicate of this; {note}", merged.alert_id);
+        let note = Some(Text::from(note.trim_end_matches([' ', ';']))).filter(|it| !it.is_empty());
+        let reason = with_remarks(messages::duplicate_merged(&merged.alert_id), note.clone());
         let addition = Addition {
             hazard: Hazard::of(merged),
             evidence: &merged.evidence[usize::from(merged.model == RULES && merged.is_of_one())..],
@@ -233,8 +232,7 @@ impl Writer<'_> {
             merged: &merged.alert_id,
             told: &merged.told,
         };
-        let reason = reason.trim_end_matches([' ', ';']);
-        self.absorb(at, &mut target, &addition, (actor, reason));
+        self.absorb(at, &mut target, &addition, (actor, &reason));
         if target.subject() == merged.subject() {
             let is_new = |kind: &&String| **kind != target.kind && !target.once.contains(kind);
             let once: Vec<String> = merged.once.iter().filter(is_new).cloned().collect();
@@ -262,7 +260,7 @@ impl Writer<'_> {
         at: At,
         merged: &mut Alert,
         into: &str,
-        (actor, note): (Actor<'_>, &str),
+        (actor, note): (Actor<'_>, Option<Text>),
     ) {
         let from = merged.work;
         merged.work = Work::Closed;
@@ -272,12 +270,11 @@ impl Writer<'_> {
         "duplicate".clone_into(&mut merged.closed_as);
         "duplicate".clone_into(&mut merged.outcome);
         into.clone_into(&mut merged.merged_into);
-        let reason = format!("merge: into {into}; {note}");
-        let reason = reason.trim_end_matches([' ', ';']).to_owned();
+        let reason = with_remarks(messages::case_merged_into(into), note);
         let step =
             Transition { from: from.as_str().to_owned(), ..self.said(at, merged, actor, reason) };
         merged.note(step);
-        self.withdraw_notices(at, &merged.alert_id, "merged");
+        self.withdraw_notices(at, &merged.alert_id, &messages::notice_case_merged());
     }
 
     /// The case of an outage is closed: what it explained and is over goes with it, what still fires
@@ -286,7 +283,7 @@ impl Writer<'_> {
         let explained: Vec<Alert> = self.alerts.explained_by(parent_id).cloned().collect();
         for mut alert in explained {
             if alert.condition == Condition::Cleared {
-                let note = "over with the outage";
+                let note = Some(messages::over_with_outage());
                 self.close_as_duplicate(at, &mut alert, parent_id, (MACHINE, note));
                 self.keep_alert(alert);
             } else {

@@ -4,16 +4,17 @@
 use crate::alert::DEVICES_MAX;
 use crate::duty::Person;
 use crate::notices::Telling;
-use crate::{Action, Alert, Hazard, MACHINE, RULES, Raise, Transition, Work, Writer};
+use crate::{Action, Alert, Hazard, MACHINE, RULES, Raise, Transition, Work, Writer, messages};
 use schema::calendar::MINUTE_US;
-use schema::{At, Condition};
+use schema::{At, Condition, Text};
 
-const PREFIX: &str = "new alarm: ";
 /// A model's windows within this time show the same fall, and presses while the case rings are the same call.
 const SAME_ALARM_US: i64 = MINUTE_US;
 
 pub(crate) fn is_new_alarm(line: &Transition) -> bool {
-    line.actor_role == MACHINE.role && line.reason.starts_with(PREFIX)
+    line.actor_role == MACHINE.role
+        && (line.fields_of("new_alarm").is_some()
+            || line.sentence().is_some_and(|it| it.starts_with("new alarm: ")))
 }
 
 impl Alert {
@@ -23,7 +24,7 @@ impl Alert {
 
     /// When the first new alarm came that nobody has acknowledged.
     pub fn new_alarm_us(&self) -> Option<i64> {
-        let is_ack = |line: &&Transition| line.reason.starts_with(Action::Ack.as_str());
+        let is_ack = |line: &&Transition| line.is_step(Action::Ack);
         let lines = self.history.iter().rev().take_while(|line| self.is_taken() && !is_ack(line));
         lines.filter(|line| is_new_alarm(line)).map(|line| line.at_us).min()
     }
@@ -92,11 +93,11 @@ pub(crate) fn note_while_ringing(
     {
         return false;
     }
-    alert.note(line(cases, at, alert, format!("{PREFIX}{kind}"), event_us));
+    alert.note(line(cases, at, alert, messages::new_alarm(kind), event_us));
     true
 }
 
-fn line(cases: &Writer<'_>, at: At, alert: &Alert, reason: String, event_us: i64) -> Transition {
+fn line(cases: &Writer<'_>, at: At, alert: &Alert, reason: Text, event_us: i64) -> Transition {
     let event_us = if event_us == 0 { cases.clock_us } else { event_us };
     Transition { event_us, ..cases.said(at, alert, MACHINE, reason) }
 }
@@ -123,7 +124,7 @@ pub(crate) fn ring_again(
     if std::mem::take(&mut alert.silent_until_us) > 0 {
         cases.set_due(alert);
     }
-    let reason = format!("{PREFIX}{kind}");
+    let reason = messages::new_alarm(kind);
     // With a helper on site it is enough that the desk rings.
     let notifies = notifies && alert.work != Work::OnSite;
     let staff = alert.told.iter().filter(|it| it.level > 1).map(|it| it.person.clone());

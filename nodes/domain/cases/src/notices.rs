@@ -3,18 +3,16 @@
 
 use super::duty::Person;
 use super::outbox::{Notice, NoticeState, Settled};
+use crate::history::with_remarks;
 use crate::raise::MACHINE;
-use crate::{Alert, Writer};
-use schema::At;
+use crate::{Alert, Writer, messages};
+use schema::{At, Text};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 /// Longest text of a provider kept, in bytes.
 const PROVIDER_BYTES_MAX: usize = 256;
-
-/// Said of whom a step could not tell.
-pub(super) const NOT_TOLD: &str = " not told, the outbox is full";
 
 /// What a node says of one attempt to deliver a notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,7 +23,7 @@ pub struct Delivery {
     /// The provider's own id of the message, where it was taken.
     pub provider_id: Option<String>,
     /// Why it was not taken.
-    pub error: String,
+    pub error: Text,
 }
 
 /// The channels that the leader chose for a notice. With none, the notice is given up.
@@ -33,14 +31,14 @@ pub struct Delivery {
 pub struct Routing {
     pub notice_id: String,
     pub channels: Vec<String>,
-    pub reason: String,
+    pub reason: Text,
 }
 
 /// What people are told, and of whom the line in the history speaks.
 #[derive(Clone, Copy, Debug)]
 pub struct Telling<'a> {
     pub what: &'a str,
-    pub reason: &'a str,
+    pub reason: &'a Text,
 }
 
 impl Writer<'_> {
@@ -52,17 +50,14 @@ impl Writer<'_> {
         alert: &mut Alert,
         level: u32,
         telling: Telling<'_>,
-    ) -> String {
+    ) -> Text {
         let duty = self.duty(alert, level);
-        let mut said = format!("level {level}: ");
+        let mut people = Vec::new();
         let mut is_told = false;
-        for (nth, person) in duty.people.iter().enumerate() {
+        for person in &duty.people {
             let is_coming = self.tell_person(at, alert, person, level, telling);
             is_told |= is_coming;
-            let comma = if nth > 0 { ", " } else { "" };
-            let but = if is_coming { "" } else { NOT_TOLD };
-            // Writing into a string cannot fail.
-            let _ = write!(said, "{comma}{} ({}){but}", person.key, person.role);
+            people.push(person.told_text(is_coming));
         }
         if is_told {
             alert.level = alert.level.max(level);
@@ -72,10 +67,7 @@ impl Writer<'_> {
                 *told_us = self.clock_us;
             }
         }
-        for word in duty.said {
-            let _ = write!(said, "; {word}");
-        }
-        said
+        with_remarks(messages::level_recipients(level, Text::join(people, ", ")), duty.said)
     }
 
     /// Puts a notice to one person into the outbox; once for one step, whatever they are to the case.
@@ -117,14 +109,14 @@ impl Writer<'_> {
                 _ if alert.is_nowhere() => alert.devices.clone(),
                 _ => Vec::new(),
             },
-            reason: crate::with_doubt(telling.reason, crate::doubt_of(alert)),
+            reason: crate::with_doubt(telling.reason.clone(), crate::doubt_of(alert)),
             raised_us: alert.raised_us,
             due_us: alert.due_us,
             at_us,
             attempts: 0,
             next_us: at_us,
             lines: 0,
-            error: String::new(),
+            error: Text::default(),
         };
         let is_queued = self.enqueue(at, notice, telling.reason);
         if is_queued {
@@ -134,10 +126,16 @@ impl Writer<'_> {
     }
 
     /// False if the outbox is full.
-    fn enqueue(&mut self, at: At, mut notice: Notice, reason: &str) -> bool {
+    fn enqueue(&mut self, at: At, mut notice: Notice, reason: &Text) -> bool {
         if !self.make_room(at, &notice) {
             self.casework.outbox.refused += 1;
-            self.write_notice(at, &mut notice, NoticeState::Refused, "", "the outbox is full");
+            self.write_notice(
+                at,
+                &mut notice,
+                NoticeState::Refused,
+                "",
+                &messages::notice_outbox_full(),
+            );
             return false;
         }
         self.write_notice(at, &mut notice, NoticeState::Waiting, "", reason);
@@ -164,14 +162,14 @@ impl Writer<'_> {
             return false;
         };
         self.casework.outbox.refused += 1;
-        let why = "the outbox is full, and a graver notice came";
+        let why = &messages::notice_displaced();
         self.write_notice(at, &mut last, NoticeState::Refused, "", why);
         self.casework.outbox.remember_ended(last);
         true
     }
 
     /// What nobody has got yet of a case that is over is not sent any more.
-    pub fn withdraw_notices(&mut self, at: At, alert_id: &str, why: &str) {
+    pub fn withdraw_notices(&mut self, at: At, alert_id: &str, why: &Text) {
         let waiting: Vec<String> =
             self.casework.outbox.of_alert(alert_id).map(|each| each.notice_id.clone()).collect();
         for notice_id in waiting {
@@ -181,7 +179,7 @@ impl Writer<'_> {
 
     /// What waits from before would come after the word that people get now, and belie it. Who gets none
     /// now keeps theirs, unless it says that the case is over. The step has to be noted next.
-    pub fn withdraw_overtaken(&mut self, at: At, alert: &Alert, why: &str) {
+    pub fn withdraw_overtaken(&mut self, at: At, alert: &Alert, why: &Text) {
         let step = alert.transitions + 1;
         let of_alert = || self.casework.outbox.of_alert(&alert.alert_id);
         let now: BTreeSet<&str> =
@@ -194,7 +192,7 @@ impl Writer<'_> {
         }
     }
 
-    pub(super) fn withdraw_notice(&mut self, at: At, notice_id: &str, why: &str) {
+    pub(super) fn withdraw_notice(&mut self, at: At, notice_id: &str, why: &Text) {
         if let Some(mut notice) = self.casework.outbox.take(notice_id) {
             self.casework.outbox.withdrawn += 1;
             self.write_notice(at, &mut notice, NoticeState::Withdrawn, "", why);
@@ -211,13 +209,13 @@ impl Writer<'_> {
                 let outbox = &mut self.casework.outbox;
                 let is_lost = !notice.is_prompt() || notice.route().1.is_some();
                 *(if is_lost { &mut outbox.dead } else { &mut outbox.withdrawn }) += 1;
-                self.write_notice(at, &mut notice, NoticeState::Dead, "", bounded(reason));
+                self.write_notice(at, &mut notice, NoticeState::Dead, "", &bounded_text(reason));
                 let alert_id = notice.alert_id.clone();
                 self.casework.outbox.remember_ended(notice);
                 crate::unreachable::skip_unreachable(self, at, &alert_id);
                 continue;
             }
-            self.write_notice(at, &mut notice, NoticeState::Routed, "", bounded(reason));
+            self.write_notice(at, &mut notice, NoticeState::Routed, "", &bounded_text(reason));
             for channel in channels {
                 self.enqueue(at, notice.copy_for(channel), &notice.reason);
             }
@@ -247,7 +245,7 @@ impl Writer<'_> {
                 notice.next_us = self.sending_us(alert, &notice.what, notice.next_us);
             }
             let provider_id = bounded(delivery.provider_id.as_deref().unwrap_or_default());
-            let error = bounded(&delivery.error);
+            let error = &bounded_text(&delivery.error);
             let outbox = &mut self.casework.outbox;
             let state = match settled {
                 Settled::Delivered => {
@@ -301,7 +299,7 @@ impl Writer<'_> {
         let Some(mut notice) = self.casework.outbox.take_ended(&delivery.notice_id) else { return };
         notice.attempts = notice.attempts.max(delivery.attempt);
         self.casework.outbox.delivered += 1;
-        let why = "late: it was not to be sent any more";
+        let why = &"late: it was not to be sent any more".into();
         self.write_notice(at, &mut notice, NoticeState::Delivered, bounded(provider_id), why);
         let Some(mut alert) = self.alerts.get(&notice.alert_id).cloned() else { return };
         let mut is_news = false;
@@ -312,8 +310,7 @@ impl Writer<'_> {
             }
         }
         let Notice { person, role, level, what, .. } = notice;
-        let mut said =
-            format!("{person} was reached late, by a notice ({what}) that was taken back");
+        let mut said = messages::reached_late(&person, what);
         // Of one that was merged the other case tells the end, if that is still to come.
         let hears = is_news
             && self.is_over(&alert)
@@ -323,7 +320,7 @@ impl Writer<'_> {
             let telling = Telling { what: "closed", reason: &said };
             let person = Person { key: person, role };
             if self.tell_person(at, &mut alert, &person, level, telling) {
-                said += "; told that it is closed";
+                said = with_remarks(said, [messages::told_of_own_closing()]);
             }
         }
         let line = self.said(at, &alert, MACHINE, said);
@@ -338,7 +335,7 @@ impl Writer<'_> {
         while let Some(oldest) = self.casework.outbox.older_than(before_us).map(str::to_owned) {
             let Some(mut notice) = self.casework.outbox.take(&oldest) else { return };
             self.casework.outbox.dead += 1;
-            let said = format!("not delivered within {give_up_s} s");
+            let said = messages::notice_expired(give_up_s);
             self.write_notice(at, &mut notice, NoticeState::Dead, "", &said);
             self.casework.outbox.remember_ended(notice);
         }
@@ -350,7 +347,7 @@ impl Writer<'_> {
         notice: &mut Notice,
         state: NoticeState,
         provider_id: &str,
-        reason: &str,
+        reason: &Text,
     ) {
         notice.lines += 1;
         if !matches!(state, NoticeState::Waiting | NoticeState::Delivered) {
@@ -375,11 +372,13 @@ fn notice_id(alert_id: &str, step: u32, person: &str) -> String {
 }
 
 fn bounded(text: &str) -> &str {
-    let mut end = text.len().min(PROVIDER_BYTES_MAX);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
-    &text[..end]
+    &text[..text.floor_char_boundary(PROVIDER_BYTES_MAX)]
+}
+
+fn bounded_text(text: &Text) -> Text {
+    let mut text = text.clone();
+    text.truncate(PROVIDER_BYTES_MAX);
+    text
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::linkage::Delivering;
 use imbl::{OrdMap, OrdSet, Vector};
-use schema::{Severity, words};
+use schema::{Severity, Text, words};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub struct Notice {
     pub region: String,
     /// Where no home is known, or nobody in it: the devices whose word it is. Of a prompt: those that can ask.
     pub devices: Vec<String>,
-    pub reason: String,
+    pub reason: Text,
     pub raised_us: i64,
     pub due_us: i64,
     pub at_us: i64,
@@ -48,7 +48,7 @@ pub struct Notice {
     /// Lines written of it so far.
     pub lines: u32,
     /// Why it has reached nobody so far.
-    pub error: String,
+    pub error: Text,
 }
 
 /// What became of an attempt.
@@ -206,7 +206,7 @@ impl Notice {
 
     pub(super) fn copy_for(&self, channel: &str) -> Self {
         let notice_id = format!("{}/{channel}", self.route().0);
-        Self { notice_id, attempts: 0, lines: 0, error: String::new(), ..self.clone() }
+        Self { notice_id, attempts: 0, lines: 0, error: Text::default(), ..self.clone() }
     }
 
     /// After an attempt that failed: when the next one is, or that there is none.
@@ -240,14 +240,14 @@ mod tests {
             dwelling_id: "d1".to_owned(),
             region: String::new(),
             devices: Vec::new(),
-            reason: String::new(),
+            reason: Text::default(),
             raised_us: at_us,
             due_us: 0,
             at_us,
             attempts: 0,
             next_us: at_us,
             lines: 1,
-            error: String::new(),
+            error: Text::default(),
         }
     }
 

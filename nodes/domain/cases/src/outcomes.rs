@@ -1,7 +1,7 @@
 //! The outcomes that hearth knows. Any other words are kept as they are, and count as a real alarm.
 
 /// Each code with the words that the console shows for it.
-const OUTCOMES: [[&str; 3]; 10] = [
+pub(crate) const OUTCOMES: [[&str; 3]; 10] = [
     ["handled", "已处置", "Handled"],
     ["settled_by_telephone", "属实，已电话处置", "Real, settled by telephone"],
     ["helped_at_home", "居家处置", "Helped at home"],

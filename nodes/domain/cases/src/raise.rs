@@ -3,9 +3,10 @@
 
 use super::absent;
 use super::alert::StepTimes;
+use crate::history::with_remarks;
 use crate::notices::Telling;
-use crate::{Alert, Transition, Work, Writer};
-use schema::{At, Condition, EntityKind, Severity};
+use crate::{Alert, Transition, Work, Writer, messages};
+use schema::{At, Condition, EntityKind, Severity, Text};
 use std::collections::BTreeSet;
 
 /// What asks for a case. Snapshots store those of models that have to wait.
@@ -26,7 +27,7 @@ pub struct Raise {
     pub event_us: i64,
     pub model: String,
     pub version: String,
-    pub reason: String,
+    pub reason: Text,
     /// The devices whose word it rests on, as far as that is known.
     pub devices: Vec<String>,
     /// What explains this one, the case of an outage or a silence: then nobody is told.
@@ -35,7 +36,7 @@ pub struct Raise {
 
 impl Raise {
     /// The finding of a case once more, as of now.
-    pub(crate) fn again(alert: &Alert, reason: String) -> Self {
+    pub(crate) fn again(alert: &Alert, reason: Text) -> Self {
         let resident = if alert.resident_key.is_empty() { EVERYBODY } else { &alert.resident_key };
         Self {
             kind: alert.kind.clone(),
@@ -173,7 +174,7 @@ impl Writer<'_> {
         let evidence: Vec<String> = evidence.collect();
         alert.add_evidence(evidence);
         let hazard = Hazard { kind: &raise.kind, severity: raise.severity, level: raise.level };
-        let reason = format!("fired again: {}", raise.reason);
+        let reason = messages::fired_again(&raise.reason);
         self.reopen(at, alert, MACHINE, (hazard, &reason));
     }
 
@@ -181,7 +182,7 @@ impl Writer<'_> {
         let (level, reason) = (raise.level, std::mem::take(&mut raise.reason));
         let mut alert = self.new_case(at, raise);
         *self.alerts_total += 1;
-        let reason = reason + absent::allow_for_absences(self, &mut alert);
+        let reason = with_remarks(reason, absent::allow_for_absences(self, &mut alert));
         let by = if alert.model.is_empty() {
             MACHINE.name.to_owned()
         } else {
@@ -270,7 +271,7 @@ impl Writer<'_> {
     /// The levels that hear at once, as a step of its own; nobody while something explains the case.
     pub fn tell_at_once(&mut self, at: At, alert: &mut Alert, hazard: Hazard<'_>, what: &str) {
         if !alert.suppressed_by.is_empty() {
-            let why = format!("nobody is told: explained by {}", alert.suppressed_by);
+            let why = messages::case_explained(&alert.suppressed_by);
             let said = self.said(at, alert, MACHINE, why);
             return alert.note(said);
         }
@@ -278,7 +279,7 @@ impl Writer<'_> {
         alert.work = Work::L1Notified;
         alert.turn = 1;
         self.set_due(alert);
-        let reason = alert.history.last().map_or_else(String::new, |last| last.reason.clone());
+        let reason = alert.history.last().map_or_default(|last| last.reason.clone());
         let telling = Telling { what, reason: &reason };
         let linkage = std::sync::Arc::clone(&self.casework.linkage);
         // Of a case that has taken in another kind of hazard hears who has to of either.
@@ -287,15 +288,15 @@ impl Writer<'_> {
         let levels: BTreeSet<u32> = of(&alert.kind).into_iter().chain(of(hazard.kind)).collect();
         // The highest first: who is told at two levels is told as what they are to the higher.
         let tell = |level| self.tell_level(at, alert, level, telling);
-        let mut said: Vec<String> = levels.into_iter().rev().map(tell).collect();
+        let mut said: Vec<Text> = levels.into_iter().rev().map(tell).collect();
         said.reverse();
         alert.turn =
             alert.told_us.iter().position(|us| *us > 0).map_or(1, |first| first as u32 + 1);
         self.set_due(alert);
-        self.withdraw_overtaken(at, alert, "told anew");
+        self.withdraw_overtaken(at, alert, &messages::notice_renewed());
         let step = Transition {
             from: from.as_str().to_owned(),
-            ..self.said(at, alert, MACHINE, format!("told {}", said.join("; ")))
+            ..self.said(at, alert, MACHINE, messages::recipients_told(Text::join(said, "; ")))
         };
         alert.note(step);
     }
@@ -306,14 +307,14 @@ impl Writer<'_> {
         at: At,
         mut alert: Alert,
         actor: Actor<'_>,
-        (hazard, reason): (Hazard<'_>, &str),
+        (hazard, reason): (Hazard<'_>, &Text),
     ) {
         let from = alert.work;
         if from == Work::Closed {
             // It is about what fires now. In another round it is still about all that came to it.
             alert.once.clear();
         }
-        let graver = self.take_over(&mut alert, hazard, "").unwrap_or_default();
+        let graver = self.take_over(&mut alert, hazard, "");
         alert.work = Work::New;
         alert.due_us = 0;
         alert.opened_us = self.clock_us;
@@ -330,7 +331,7 @@ impl Writer<'_> {
         alert.reopened += 1;
         let step = Transition {
             from: from.as_str().to_owned(),
-            ..self.said(at, &alert, actor, format!("{reason}{graver}"))
+            ..self.said(at, &alert, actor, with_remarks(reason.clone(), graver))
         };
         alert.note(step);
         self.tell_at_once(at, &mut alert, hazard, "reopened");
@@ -364,18 +365,20 @@ impl Writer<'_> {
         at: At,
         alert_id: &str,
         (condition, event_us): (Condition, i64),
-        why: &str,
+        why: impl Into<Text>,
     ) {
         let Some(mut alert) = self.alerts.get(alert_id).cloned() else { return };
         alert.condition = condition;
-        let said =
-            Transition { event_us, ..self.said(at, &alert, MACHINE, format!("corrected: {why}")) };
+        let said = Transition {
+            event_us,
+            ..self.said(at, &alert, MACHINE, messages::finding_corrected(why))
+        };
         alert.note(said);
         self.keep_alert(alert);
     }
 
     /// A line of the history that keeps the state of work.
-    pub fn said(&self, at: At, alert: &Alert, actor: Actor<'_>, reason: String) -> Transition {
+    pub fn said(&self, at: At, alert: &Alert, actor: Actor<'_>, reason: Text) -> Transition {
         Transition {
             from: alert.work.as_str().to_owned(),
             to: alert.work.as_str().to_owned(),

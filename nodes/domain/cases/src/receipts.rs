@@ -1,11 +1,9 @@
 //! What providers report after they have taken a notice: receipts and key presses. A receipt is a line of the case's
 //! history, so the table `alert_history`, erasure and export cover it.
 
-use crate::{Alert, Answer, Answered, MACHINE, Notice, Transition, Writer};
-use schema::{At, Refusal, words};
+use crate::{Alert, Answer, Answered, MACHINE, Notice, Transition, Writer, messages};
+use schema::{At, Refusal, Text, words};
 use serde::{Deserialize, Serialize};
-
-const PREFIX: &str = "receipt: ";
 
 // Stored by position: new ones go last.
 words! { ReceiptStatus { Received "received", Failed "failed", PickedUp "picked_up", NoAnswer "no_answer" } }
@@ -29,9 +27,18 @@ pub struct Receipt {
 
 impl Receipt {
     fn of(line: &Transition) -> Option<Self> {
-        let text = line.reason.strip_prefix(PREFIX).filter(|_| line.actor_role == MACHINE.role)?;
-        let (text, status) = text.rsplit_once(": ")?;
-        let (person, channel) = text.rsplit_once(" by ")?;
+        if line.actor_role != MACHINE.role {
+            return None;
+        }
+        let [person, channel, status] = if let Some([person, channel, status]) =
+            line.fields_of("notice_receipt")
+        {
+            [person, channel, status].map(Text::as_str)
+        } else {
+            let (text, status) = line.sentence()?.strip_prefix("receipt: ")?.rsplit_once(": ")?;
+            let (person, channel) = text.rsplit_once(" by ")?;
+            [person, channel, status]
+        };
         let (person, channel) = (person.to_owned(), channel.to_owned());
         Some(Self { person, channel, status: ReceiptStatus::parse(status)? })
     }
@@ -96,7 +103,7 @@ impl crate::Alerts {
 /// A report that is repeated changes nothing.
 pub fn record_report(cases: &mut Writer<'_>, at: At, report: &Report) -> Result<(), Refusal> {
     let Some((alert, person)) = cases.alerts.referred_to(&report.reference) else {
-        return Err(Refusal::NotFound("no notice has this reference".to_owned()));
+        return Err(Refusal::not_found("no notice has this reference"));
     };
     let (mut alert, person) = (alert.clone(), person.to_owned());
     let id = alert.alert_id.clone();
@@ -110,7 +117,7 @@ pub fn record_report(cases: &mut Writer<'_>, at: At, report: &Report) -> Result<
         );
     }
     let Some(status) = report.status else { return Ok(()) };
-    let reason = format!("{PREFIX}{person} by {}: {}", report.via, status.as_str());
+    let reason = messages::notice_receipt(&person, &report.via, status.as_str());
     let receipt = Receipt { person, channel: report.via.clone(), status };
     if !Receipt::of_round(&alert).contains(&receipt) {
         let line = cases.said(at, &alert, MACHINE, reason);

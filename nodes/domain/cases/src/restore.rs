@@ -1,7 +1,7 @@
 //! Keeps the cases that were opened after the moment to which a cluster is restored.
 
 use crate::drill::is_drill;
-use crate::{Alert, Alerts, Category, Hazard, MACHINE, Triage, Work, Writer};
+use crate::{Alert, Alerts, Category, Hazard, MACHINE, Triage, Work, Writer, messages};
 use schema::{At, OUTAGE};
 
 /// Takes over each case that is open in `later` and was raised, reopened or made graver after the entry `at.index`.
@@ -45,13 +45,13 @@ pub fn carry_over<'a>(
 fn close_predecessor(cases: &mut Writer<'_>, at: At, alert: &Alert) {
     let open = cases.alerts.open_at(&alert.kind, alert.subject());
     let Some(mut old) = open.filter(|it| it.alert_id != alert.alert_id).cloned() else { return };
-    let reason = format!("a restore has kept the later case {}", alert.alert_id);
+    let reason = messages::closed_for_later_case(&alert.alert_id);
     let mut line = cases.said(at, &old, MACHINE, reason);
     Work::Closed.as_str().clone_into(&mut line.to);
     (old.work, old.due_us, old.closed_us) = (Work::Closed, 0, at.time_us);
     (old.closed_as, old.merged_into) = ("duplicate".to_owned(), alert.alert_id.clone());
     old.note(line);
-    cases.withdraw_notices(at, &old.alert_id, "closed by a restore");
+    cases.withdraw_notices(at, &old.alert_id, &messages::notice_case_restored());
     cases.keep_alert(old);
 }
 
@@ -68,8 +68,9 @@ fn keep(cases: &mut Writer<'_>, at: At, mut alert: Alert) {
         alert.suppressed_by.clear();
         cases.set_due(&mut alert);
     }
-    let first = alert.history.first().map_or("", |line| &line.reason);
-    let line = cases.said(at, &alert, MACHINE, format!("kept by a restore: {first}"));
+    let first = alert.history.first().map_or_default(|line| line.reason.clone());
+    let reason = crate::with_doubt(messages::kept_by_restore(&first), crate::doubt_in(&first));
+    let line = cases.said(at, &alert, MACHINE, reason);
     alert.note(line);
     if alert.is_unanswered() {
         let kind = alert.kind.clone();

@@ -48,7 +48,5 @@ impl<'a> ActionId<'a> {
 
 /// The refusal of a write whose id belongs to a different one.
 pub fn reused_id() -> Refusal {
-    Refusal::Precondition(
-        "this id was used for something else, which is stored: send this with a new id".to_owned(),
-    )
+    Refusal::precondition(crate::refusal_texts::id_reused())
 }

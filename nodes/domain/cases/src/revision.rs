@@ -1,9 +1,8 @@
 //! Refuses a step that was decided on an older state of its case. The revision of a case is the number of lines in its
 //! history. Calls, receipts, notices and reminders add lines too, but change nothing that a step relies on.
 
-use crate::graver::FROM_NOW_ON;
 use crate::new_alarm::is_new_alarm;
-use crate::{Action, Alert, Call, CaseStep, MACHINE, Transition, Work};
+use crate::{Action, Alert, Call, CaseStep, MACHINE, Transition, Work, refusal_texts};
 use schema::Refusal;
 
 /// Why a step has to be decided again. The gravest comes last.
@@ -19,10 +18,10 @@ enum Change {
 impl Change {
     fn of(line: &Transition, actor: &str) -> Option<Self> {
         if line.actor_role != MACHINE.role {
-            let is_news = Call::of(line).is_none() && !line.reason.starts_with("inform");
+            let is_news = Call::of(line).is_none() && !line.is_step(Action::Inform);
             return (is_news && line.actor != actor).then_some(Self::Colleague);
         }
-        if line.reason.contains(FROM_NOW_ON) {
+        if ["severity_raised", "kind_replaced"].iter().any(|it| line.contains(it, " from now on")) {
             return Some(Self::Graver);
         }
         let is_new_round = line.from != line.to && line.to == Work::New.as_str();
@@ -31,17 +30,11 @@ impl Change {
 
     fn refusal(self, alert: &Alert) -> Refusal {
         let id = &alert.alert_id;
-        Refusal::Precondition(match self {
-            Self::Unknown => format!("alert {id} has changed since you saw it: look at it again"),
-            Self::Colleague => {
-                format!("a colleague has acted on alert {id} since you saw it: look at it again")
-            }
-            Self::Graver => {
-                format!("alert {id} has become graver since you saw it: look at it again")
-            }
-            Self::NewAlarm => {
-                format!("alert {id} has had a new alarm since you saw it: look at it again")
-            }
+        Refusal::precondition(match self {
+            Self::Unknown => refusal_texts::case_changed(id),
+            Self::Colleague => refusal_texts::case_with_colleague(id),
+            Self::Graver => refusal_texts::case_graver(id),
+            Self::NewAlarm => refusal_texts::case_alarmed_again(id),
         })
     }
 }
@@ -67,27 +60,23 @@ pub(crate) fn hides_new_alarm(alert: &Alert, action: Action) -> bool {
 }
 
 /// Refuses a step that relies on an older state, or that passes over a new alarm.
-pub(crate) fn check_is_current(
-    alert: &Alert,
-    step: &CaseStep,
-    seen: Option<u32>,
-) -> Result<(), Refusal> {
+pub(crate) fn check_is_current(alert: &Alert, step: &CaseStep) -> Result<(), Refusal> {
     let id = &alert.alert_id;
-    if let Some(seen) = seen {
+    if let Some(seen) = step.revision {
         check_revision(alert, &step.actor, seen)?;
     }
     if hides_new_alarm(alert, step.action) {
-        return Err(Refusal::Precondition(format!(
-            "alert {id} has a new alarm that nobody has acknowledged: look at it, and ack it first"
-        )));
+        return Err(Refusal::precondition(refusal_texts::new_alarm_unacknowledged(id)));
     }
     // Whoever has the case knows that it is taken, so their `ack` can only mean the new alarm. Anybody else may be
     // answering the first one.
     let has_case = [alert.assignee.as_str(), alert.followed_by()].contains(&step.actor.as_str());
-    if step.action == Action::Ack && alert.new_alarm_us().is_some() && seen.is_none() && !has_case {
-        return Err(Refusal::Precondition(format!(
-            "alert {id} is with a colleague and has a new alarm: look at it, and name its revision (--revision) to ack it"
-        )));
+    if step.action == Action::Ack
+        && alert.new_alarm_us().is_some()
+        && step.revision.is_none()
+        && !has_case
+    {
+        return Err(Refusal::precondition(refusal_texts::revision_required(id)));
     }
     Ok(())
 }

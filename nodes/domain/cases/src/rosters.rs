@@ -2,7 +2,9 @@
 
 use super::linkage::{LEVELS, Linkage, LinkageError, check_days, check_name};
 use super::moment::Moment;
+use crate::{linkage_texts as texts, messages};
 use imbl::OrdMap;
+use schema::Text;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -55,32 +57,27 @@ pub struct Roster {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OnDuty {
     pub(super) people: Vec<String>,
-    pub(super) said: Vec<String>,
+    pub(super) said: Vec<Text>,
 }
 
 impl Roster {
     pub fn check(&self, linkage: &Linkage) -> Result<(), LinkageError> {
-        let fail = |said: String| Err(LinkageError(said));
+        let fail = |said: Text| Err(LinkageError(said));
         if !(1..=LEVELS).contains(&self.level) {
-            return fail(format!("level is {}: there are 1, 2, 3", self.level));
+            return fail(texts::roster_level_unknown(self.level));
         }
         if !self.region.is_empty() {
             check_name("region", &self.region)?;
         }
         if self.shifts.len() > SHIFTS_MAX || self.absences.len() > ABSENCES_MAX {
-            return fail(format!(
-                "a roster may have {SHIFTS_MAX} shifts and {ABSENCES_MAX} absences"
-            ));
+            return fail(texts::roster_too_long(SHIFTS_MAX, ABSENCES_MAX));
         }
         for shift in &self.shifts {
             check_name("a shift's name", &shift.name)?;
             check_days(&shift.days)?;
             linkage.check_bands(&shift.bands)?;
             if shift.people.len() > PEOPLE_MAX || shift.substitutes.len() > PEOPLE_MAX {
-                return fail(format!(
-                    "shift {:?}: at most {PEOPLE_MAX} people and as many substitutes",
-                    shift.name
-                ));
+                return fail(texts::roster_shift_too_large(&shift.name, PEOPLE_MAX));
             }
             for person in shift.people.iter().chain(&shift.substitutes) {
                 check_name("a person", person)?;
@@ -89,7 +86,7 @@ impl Roster {
         for absence in &self.absences {
             check_name("a person", &absence.person)?;
             if absence.until <= absence.from {
-                return fail(format!("the absence of {:?} ends before it begins", absence.person));
+                return fail(texts::roster_absence_reversed(&absence.person));
             }
         }
         Ok(())
@@ -119,10 +116,10 @@ impl Roster {
             for person in &shift.people {
                 let there = if self.is_absent(person, at_us) {
                     let Some(substitute) = substitutes.next() else {
-                        duty.said.push(format!("{person} is absent and nobody stands in"));
+                        duty.said.push(messages::absent_without_substitute(person));
                         continue;
                     };
-                    duty.said.push(format!("{substitute} stands in for {person}"));
+                    duty.said.push(messages::substitute_on_duty(substitute, person));
                     substitute
                 } else {
                     person
@@ -154,7 +151,7 @@ impl Rosters {
     pub(super) fn put(&mut self, roster: Roster) -> Result<(), LinkageError> {
         let key = (roster.level, scope(&roster.region).to_owned());
         if self.by_place.len() >= ROSTERS_MAX && !self.by_place.contains_key(&key) {
-            return Err(LinkageError(format!("there are {ROSTERS_MAX} rosters already")));
+            return Err(LinkageError(texts::rosters_too_many(ROSTERS_MAX)));
         }
         self.by_place.insert(key, Arc::new(roster));
         Ok(())

@@ -34,7 +34,7 @@ impl Writer<'_> {
                     Cell::text(&transition.to),
                     Cell::text(&transition.actor),
                     Cell::Time(transition.at_us),
-                    Cell::text(&transition.reason),
+                    Cell::text(transition.reason.as_str()),
                     Cell::Int(transition.log_index as i64),
                     text(&transition.actor_role),
                     Cell::Time(transition.event_us),

@@ -2,7 +2,7 @@
 //! ends by itself.
 
 use imbl::{OrdMap, OrdSet, Vector};
-use schema::words;
+use schema::{Text, words};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -107,13 +107,13 @@ impl PlaceSilences {
     }
 
     /// Why there is no room for one more there.
-    pub(super) fn full(&self, scope: Scope, key: &str) -> Option<String> {
+    pub(super) fn full(&self, scope: Scope, key: &str) -> Option<Text> {
         if self.len() >= SILENCES_MAX {
-            return Some(format!("there are {SILENCES_MAX} silences already: end some first"));
+            return Some(crate::refusal_texts::too_many_silences(SILENCES_MAX));
         }
         let is_full = self.at(scope, key).count() >= AT_PLACE_MAX;
         is_full.then(|| {
-            format!("{} {key} has {AT_PLACE_MAX} silences already: end some first", scope.as_str())
+            crate::refusal_texts::too_many_silences_at_place(scope.as_str(), key, AT_PLACE_MAX)
         })
     }
 

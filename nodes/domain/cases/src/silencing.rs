@@ -2,9 +2,9 @@
 
 use super::silences::{PlaceSilence, Scope, SilenceMode, SilenceWanted};
 use crate::raise::{Actor, Hazard, MACHINE, RULES};
-use crate::{Alert, Transition, Work, Writer};
+use crate::{Alert, Transition, Work, Writer, messages, refusal_texts};
 use schema::table::Cell;
-use schema::{At, Condition, EntityKind, Refusal};
+use schema::{At, Condition, EntityKind, Refusal, Text};
 
 /// The shortest that is worth a command.
 const SECONDS_MIN: u32 = 60;
@@ -56,7 +56,7 @@ impl Writer<'_> {
     }
 
     fn check_silence(&self, wanted: &SilenceWanted) -> Result<(), Refusal> {
-        let invalid = |said: String| Err(Refusal::Invalid(said));
+        let invalid = |said: String| Err(Refusal::invalid(said));
         let maintenance = self.maintenance;
         let names = [&wanted.key, &wanted.actor, &wanted.request_id].into_iter();
         if names.chain(&wanted.kinds).any(|name| name.len() > NAME_BYTES_MAX)
@@ -72,19 +72,24 @@ impl Writer<'_> {
             return invalid("say who silences it and why: actor and reason".to_owned());
         }
         if !(SECONDS_MIN..=maintenance.silence_max_s).contains(&wanted.for_s) {
-            return invalid(format!(
-                "a silence lasts {SECONDS_MIN} to {} seconds, this one {}",
-                maintenance.silence_max_s, wanted.for_s
-            ));
+            let why = refusal_texts::silence_duration(
+                SECONDS_MIN,
+                maintenance.silence_max_s,
+                wanted.for_s,
+            );
+            return Err(Refusal::invalid(why));
         }
         if !self.is_place(wanted.scope, &wanted.key) {
             let scope = wanted.scope.as_str();
-            return Err(Refusal::NotFound(format!("no {scope} {:?} is known", wanted.key)));
+            return Err(Refusal::not_found(refusal_texts::silence_place_unknown(
+                scope,
+                &wanted.key,
+            )));
         }
-        self.check_kinds(&wanted.kinds).map_err(Refusal::Invalid)?;
+        self.check_kinds(&wanted.kinds).map_err(Refusal::invalid)?;
         self.check_hazards(wanted)?;
         match self.casework.silences.full(wanted.scope, &wanted.key) {
-            Some(why) => Err(Refusal::Exhausted(why)),
+            Some(why) => Err(Refusal::exhausted(why)),
             None => Ok(()),
         }
     }
@@ -111,11 +116,11 @@ impl Writer<'_> {
     ) -> Result<PlaceSilence, Refusal> {
         if actor.is_empty() || actor.len() > NAME_BYTES_MAX || reason.len() > REASON_BYTES_MAX {
             let said = format!("say who ends it: actor has 1 to {NAME_BYTES_MAX} bytes");
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         let Some(silence) = self.casework.silences.get(id).cloned() else {
             let said = format!("no silence {id:?} is on: `hearth alert silences` lists them");
-            return Err(Refusal::NotFound(said));
+            return Err(Refusal::not_found(said));
         };
         self.end_place_silence(at, id, "lifted", Actor { name: actor, role: "" }, reason);
         Ok(silence)
@@ -157,7 +162,7 @@ impl Writer<'_> {
             }
             let other = self.silence_over((hazard, is_by_rule), alert.place(), &alert.devices);
             if let Some(other) = other {
-                let why = format!("still nobody is told: silence {other}");
+                let why = messages::case_still_in_silence(&other);
                 alert.suppressed_by = other;
                 let said = self.said(at, &alert, MACHINE, why);
                 alert.note(said);
@@ -167,12 +172,12 @@ impl Writer<'_> {
             {
                 self.lift(at, &alert.alert_id, Hazard::of(&alert));
             } else if silence.wanted.mode == SilenceMode::Test {
-                self.close_silenced(at, alert, ("test", &format!("it was the test of {id}")));
+                self.close_silenced(at, alert, "test", messages::closed_as_test(id));
             } else if alert.condition == Condition::Cleared {
                 let was_no_danger =
                     !self.old_rules.silences_any_danger && self.watchers.is_stillness(&alert.kind);
                 let how = if was_no_danger { "false_alarm" } else { "handled" };
-                self.close_silenced(at, alert, (how, &format!("over before {id} was")));
+                self.close_silenced(at, alert, how, messages::closed_with_silence(id));
             } else {
                 self.lift(at, &alert.alert_id, Hazard::of(&alert));
             }
@@ -195,14 +200,14 @@ impl Writer<'_> {
             && !is_explained
     }
 
-    fn close_silenced(&mut self, at: At, mut alert: Alert, (how, why): (&str, &str)) {
+    fn close_silenced(&mut self, at: At, mut alert: Alert, how: &str, why: Text) {
         let from = alert.work;
         alert.work = Work::Closed;
         alert.closed_us = self.clock_us;
         alert.due_us = 0;
         how.clone_into(&mut alert.closed_as);
         how.clone_into(&mut alert.outcome);
-        let said = self.said(at, &alert, MACHINE, format!("close: {why}"));
+        let said = self.said(at, &alert, MACHINE, why);
         alert.note(Transition { from: from.as_str().to_owned(), ..said });
         self.keep_alert(alert);
     }

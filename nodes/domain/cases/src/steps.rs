@@ -5,8 +5,8 @@ use crate::notices::Telling;
 use crate::raise::{Actor, Hazard};
 use crate::retries::ActionId;
 use crate::revision::{check_is_current, hides_new_alarm};
-use crate::{Alert, CheckInResult, Transition, Work, Writer};
-use schema::{At, Refusal, words};
+use crate::{Alert, CheckInResult, Transition, Work, Writer, messages, refusal_texts};
+use schema::{At, Refusal, Text, words};
 use serde::{Deserialize, Serialize};
 
 // Stored by its place in this list: new ones go last.
@@ -44,6 +44,9 @@ pub struct CaseStep {
     pub silence_s: u32,
     /// The alert that this one is a duplicate of.
     pub into: String,
+    /// The revision of the case on which the step was decided. The log has it beside the step.
+    #[serde(skip)]
+    pub revision: Option<u32>,
 }
 
 impl CaseStep {
@@ -62,6 +65,7 @@ impl CaseStep {
             happened_us: 0,
             silence_s: 0,
             into: String::new(),
+            revision: None,
         }
     }
 
@@ -155,24 +159,16 @@ fn possible_in_state(alert: &Alert) -> Vec<Action> {
 }
 
 impl Writer<'_> {
-    /// `seen` is the revision of the case on which the step was decided, if the caller names one.
-    pub fn step_case(
-        &mut self,
-        at: At,
-        wanted: &CaseStep,
-        seen: Option<u32>,
-    ) -> Result<Alert, Refusal> {
+    pub fn step_case(&mut self, at: At, wanted: &CaseStep) -> Result<Alert, Refusal> {
         let Some(found) = self.alerts.get(&wanted.alert_id) else {
-            let said =
-                format!("no alert {:?}: list them with `hearth alert list`", wanted.alert_id);
-            return Err(Refusal::NotFound(said));
+            return Err(Refusal::not_found(refusal_texts::alert_not_listed(&wanted.alert_id)));
         };
         let is_guarded = !self.old_rules.accepts_stale_steps;
         if wanted.id(is_guarded).is_retry_of(&found.action_ids)? {
             return Ok(found.clone());
         }
         if is_guarded {
-            check_is_current(found, wanted, seen)?;
+            check_is_current(found, wanted)?;
         }
         let alert = found.clone();
         self.carry_out_step(at, alert, wanted.action, wanted)
@@ -207,7 +203,7 @@ impl Writer<'_> {
                 self.reopen(at, alert, actor, (Hazard::of(&closed), &reason));
                 let id = &closed.alert_id;
                 let open = self.alerts.get(id).cloned();
-                return open.ok_or_else(|| Refusal::NotFound(format!("no alert {id:?}")));
+                return open.ok_or_else(|| Refusal::not_found(refusal_texts::alert_not_found(id)));
             }
             Action::Escalate if alert.is_checking_in() => {
                 let line = self.said(at, &alert, actor, words_of(action, wanted));
@@ -238,7 +234,7 @@ impl Writer<'_> {
             self.set_due(&mut alert);
         }
         if let Some(told) = self.tell_of_step(at, &mut alert, action, (wanted, &reason)) {
-            reason = format!("{reason}; told {told}");
+            reason = messages::case_step_told(reason, told);
         }
         let line = Transition {
             from: from.as_str().to_owned(),
@@ -261,16 +257,12 @@ impl Writer<'_> {
             let others = if is_guarded { possible(alert) } else { possible_in_state(alert) };
             let others = others.into_iter().filter(|other| *other != action);
             let others: Vec<&str> = others.map(Action::as_str).collect();
-            let mut said = format!(
-                "cannot {} alert {} in state {}: {why}",
-                action.as_str(),
-                alert.alert_id,
-                alert.work.as_str(),
-            );
-            if !others.is_empty() {
-                said = format!("{said}; possible now: {}", others.join(", "));
-            }
-            Refusal::Precondition(said)
+            let (action, id, work) = (action.as_str(), &alert.alert_id, alert.work.as_str());
+            Refusal::precondition(if others.is_empty() {
+                refusal_texts::action_not_possible(action, id, work, why)
+            } else {
+                refusal_texts::other_action_required(action, id, work, why, others.join(", "))
+            })
         };
         let may_settle =
             (action, alert.work) == (Action::Feedback, Work::L1Ack) && self.triage().is_some();
@@ -288,9 +280,7 @@ impl Writer<'_> {
             && wanted.outcome.is_empty()
             && alert.outcome.is_empty()
         {
-            let said =
-                "closing needs an outcome: handled, false_alarm, test, duplicate or your own words";
-            return Err(Refusal::Precondition(said.to_owned()));
+            return Err(Refusal::precondition(refusal_texts::outcome_required()));
         }
         if action == Action::Reopen
             && let Some(open) = self.open_of_hazard(&alert.kind, alert.subject())
@@ -303,9 +293,7 @@ impl Writer<'_> {
         self.check_assignee(alert, action, &wanted.assignee)?;
         let latest_us = self.clock_us + AHEAD_US;
         if wanted.happened_us != 0 && !(alert.raised_us..=latest_us).contains(&wanted.happened_us) {
-            return Err(Refusal::Invalid(
-                "happened_us must lie between the raising of the alert and now".to_owned(),
-            ));
+            return Err(Refusal::invalid(refusal_texts::step_time_out_of_range()));
         }
         Ok(to)
     }
@@ -313,16 +301,12 @@ impl Writer<'_> {
     /// Whether somebody may be given the case.
     fn check_assignee(&self, alert: &Alert, action: Action, person: &str) -> Result<(), Refusal> {
         if action == Action::Reassign && person.is_empty() {
-            let said = "say who has it in hand from now on: assignee (--to)".to_owned();
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(refusal_texts::assignee_required()));
         }
         if person.is_empty() || self.role_of(alert, person).is_some() {
             return Ok(());
         }
-        Err(Refusal::Precondition(format!(
-            "{person} may not hear of alert {}: no resident whom it is about consents to that",
-            alert.alert_id
-        )))
+        Err(Refusal::precondition(refusal_texts::assignee_without_consent(person, &alert.alert_id)))
     }
 
     /// Tells whom a step concerns.
@@ -331,8 +315,8 @@ impl Writer<'_> {
         at: At,
         alert: &mut Alert,
         action: Action,
-        (wanted, reason): (&CaseStep, &str),
-    ) -> Option<String> {
+        (wanted, reason): (&CaseStep, &Text),
+    ) -> Option<Text> {
         match action {
             Action::Dispatch | Action::Reassign => {
                 let person = wanted.assignee.clone();
@@ -341,11 +325,11 @@ impl Writer<'_> {
                 }
                 let (role, level) = self.role_of(alert, &person)?;
                 let what = if action == Action::Dispatch { "dispatched" } else { "reassigned" };
-                let said = format!("{person} ({role})");
+
                 let person = Person { key: person, role };
                 let is_coming =
                     self.tell_person(at, alert, &person, level, Telling { what, reason });
-                is_coming.then_some(said)
+                is_coming.then(|| person.text())
             }
             Action::Escalate | Action::Inform => {
                 let is_copy = action == Action::Inform;
@@ -354,7 +338,7 @@ impl Writer<'_> {
                 Some(self.tell_level(at, alert, level, Telling { what, reason }))
             }
             Action::Silence => {
-                self.withdraw_notices(at, &alert.alert_id, "silenced");
+                self.withdraw_notices(at, &alert.alert_id, &messages::notice_case_silenced());
                 None
             }
             Action::Close => {
@@ -368,16 +352,9 @@ impl Writer<'_> {
 }
 
 /// The action and what was said with it, for the history.
-fn words_of(action: Action, wanted: &CaseStep) -> String {
-    let mut said = format!("{}: {}", action.as_str(), wanted.note);
-    for (name, value) in
-        [("outcome", &wanted.outcome), ("to", &wanted.assignee), ("reference", &wanted.reference)]
-    {
-        if !value.is_empty() {
-            said = format!("{said} [{name} {value}]");
-        }
-    }
-    said.trim_end_matches([' ', ':']).to_owned()
+fn words_of(action: Action, wanted: &CaseStep) -> Text {
+    let CaseStep { note, outcome, assignee, reference, .. } = wanted;
+    messages::case_step(action.as_str(), note, outcome, assignee, reference)
 }
 
 /// What a step leaves behind in the alert.

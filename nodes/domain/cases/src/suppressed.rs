@@ -2,8 +2,9 @@
 //! a silence. They are recorded, seen, and told when that is over and they are not.
 
 use crate::check_in::begin_check_in;
+use crate::history::with_remarks;
 use crate::raise::{Hazard, MACHINE, Raise};
-use crate::{Work, Writer};
+use crate::{Work, Writer, messages};
 use schema::At;
 
 impl Writer<'_> {
@@ -17,9 +18,9 @@ impl Writer<'_> {
         };
         parent_id.clone_into(&mut alert.suppressed_by);
         alert.due_us = 0;
-        let said = self.said(at, &alert, MACHINE, format!("suppressed: explained by {parent_id}"));
+        let said = self.said(at, &alert, MACHINE, messages::case_suppressed(parent_id));
         alert.note(said);
-        self.withdraw_notices(at, alert_id, "suppressed");
+        self.withdraw_notices(at, alert_id, &messages::notice_case_suppressed());
         self.keep_alert(alert);
     }
 
@@ -32,8 +33,9 @@ impl Writer<'_> {
         if std::mem::take(&mut alert.suppressed_by).is_empty() {
             return;
         }
-        let graver = self.take_over(&mut alert, hazard, "").unwrap_or_default();
-        let said = self.said(at, &alert, MACHINE, format!("no longer suppressed{graver}"));
+        let graver = self.take_over(&mut alert, hazard, "");
+        let said =
+            self.said(at, &alert, MACHINE, with_remarks(messages::suppression_lifted(), graver));
         alert.note(said);
         if matches!(alert.work, Work::New | Work::L1Notified) {
             // Nobody could be quick before it was told.
@@ -66,7 +68,8 @@ impl Writer<'_> {
         let Some(mut alert) = self.alerts.get(alert_id).cloned() else { return };
         alert.condition = schema::Condition::Firing;
         alert.add_evidence(raise.evidence.iter().cloned());
-        let why = format!("{}: {}; nobody is told: silence {silence}", raise.kind, raise.reason);
+        let finding = messages::finding_added(&raise.kind, &raise.reason);
+        let why = with_remarks(finding, [messages::case_in_silence(silence)]);
         let said = self.said(at, &alert, MACHINE, why);
         alert.note(said);
         self.keep_alert(alert);

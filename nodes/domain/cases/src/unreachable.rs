@@ -3,8 +3,8 @@
 use crate::linkage::LEVELS;
 use crate::notices::Telling;
 use crate::receipts::{Receipt, ReceiptStatus};
-use crate::{Alert, MACHINE, Told, Work, Writer};
-use schema::At;
+use crate::{Alert, MACHINE, Told, Work, Writer, messages};
+use schema::{At, Text};
 
 /// A channel that has failed so often is no longer waited for, although it is tried on.
 const ATTEMPTS_AWAITED: u32 = 3;
@@ -22,8 +22,8 @@ pub(crate) fn skip_unreachable(cases: &mut Writer<'_>, at: At, alert_id: &str) {
     } else if is_stuck(cases, alert) {
         let mut alert = alert.clone();
         while is_stuck(cases, &alert) {
-            let why = format!("level {} cannot be reached", alert.turn);
-            pass_turn(cases, at, &mut alert, &why);
+            let why = messages::level_unreachable(alert.turn);
+            pass_turn(cases, at, &mut alert, why);
         }
         cases.keep_alert(alert);
     }
@@ -52,14 +52,15 @@ fn may_be_reached(cases: &Writer<'_>, alert: &Alert, told: &Told) -> bool {
 }
 
 /// Gives the turn to the next level, which is notified unless it knows already.
-pub(crate) fn pass_turn(cases: &mut Writer<'_>, at: At, alert: &mut Alert, why: &str) {
+pub(crate) fn pass_turn(cases: &mut Writer<'_>, at: At, alert: &mut Alert, mut reason: Text) {
     alert.turn += 1;
     alert.escalations += 1;
     cases.set_due(alert);
-    let (level, mut reason) = (alert.turn, why.to_owned());
+    let level = alert.turn;
     if alert.told_us.get(level as usize - 1) == Some(&0) {
-        let told = cases.tell_level(at, alert, level, Telling { what: "escalated", reason: why });
-        reason = format!("{why}: told {told}");
+        let told =
+            cases.tell_level(at, alert, level, Telling { what: "escalated", reason: &reason });
+        reason = messages::recipients_told_because(reason, told);
     }
     let line = cases.said(at, alert, MACHINE, reason);
     alert.note(line);

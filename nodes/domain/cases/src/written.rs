@@ -1,9 +1,9 @@
 //! Rows of casework for the warehouse, and the commands that change its configuration.
 
 use super::outbox::{Notice, NoticeState};
-use crate::Writer;
 use crate::rows::{text, time};
 use crate::{Linkage, Policy, Roster};
+use crate::{Writer, linkage_texts, refusal_texts};
 use schema::table::Cell;
 use schema::{At, Refusal};
 use std::sync::Arc;
@@ -46,23 +46,21 @@ impl Writer<'_> {
             return Ok(());
         }
         if linkage.version <= known {
-            let said = format!(
-                "linkage of version {known} is in force, this is of version {}: give it a higher one",
-                linkage.version
-            );
-            return Err(Refusal::Precondition(said));
+            return Err(Refusal::precondition(refusal_texts::linkage_outdated(
+                known,
+                linkage.version,
+            )));
         }
         if let Err(error) = linkage.check() {
-            return Err(Refusal::Invalid(error.to_string()));
+            return Err(Refusal::invalid(error.0));
         }
         if let Err(error) = self.check_kinds(linkage.kinds()) {
-            return Err(Refusal::Invalid(error));
+            return Err(Refusal::invalid(error));
         }
         for roster in self.casework.rosters.iter() {
             if let Err(error) = roster.check(&linkage) {
-                let said =
-                    format!("the roster of level {} {}: {error}", roster.level, roster.region);
-                return Err(Refusal::Precondition(said));
+                let said = linkage_texts::roster_refused(roster.level, &roster.region, error.0);
+                return Err(Refusal::precondition(said));
             }
         }
         // Without policies there is still a row that says what version is in force.
@@ -79,23 +77,25 @@ impl Writer<'_> {
 
     pub fn set_roster(&mut self, at: At, roster: Roster, actor: &str) -> Result<(), Refusal> {
         if let Err(error) = roster.check(&self.casework.linkage) {
-            return Err(Refusal::Invalid(error.to_string()));
+            return Err(Refusal::invalid(error.0));
         }
         if let Some(known) = self.casework.rosters.get(roster.level, &roster.region) {
             if *known == roster {
                 return Ok(());
             }
             if roster.version <= known.version {
-                let said = format!(
-                    "the roster of level {} in {:?} is of version {}, this is of version {}: give it a higher one",
-                    roster.level, roster.region, known.version, roster.version
+                let said = refusal_texts::roster_outdated(
+                    roster.level,
+                    &roster.region,
+                    known.version,
+                    roster.version,
                 );
-                return Err(Refusal::Precondition(said));
+                return Err(Refusal::precondition(said));
             }
         }
         let rows = roster_rows(&roster, actor, (at, self.clock_us));
         if let Err(error) = self.casework.rosters.put(roster) {
-            return Err(Refusal::Exhausted(error.to_string()));
+            return Err(Refusal::exhausted(error.0));
         }
         for row in rows {
             self.changes.append("roster", row);

@@ -101,6 +101,18 @@ pub struct ObservedRecord {
     pub observed_us: i64,
     /// Who says so.
     pub source: String,
+    /// Set if the score is of a logged request. Commands and snapshots have it in layouts of their own.
+    #[serde(default, with = "schema::added", skip_serializing_if = "Option::is_none")]
+    pub request: Option<RequestRow>,
+}
+
+/// One row of a request to a model.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RequestRow {
+    pub id: String,
+    /// From 0.
+    pub index: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

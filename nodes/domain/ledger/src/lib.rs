@@ -32,10 +32,10 @@ pub use benefit::BenefitRecord;
 pub use chain::{Chain, Hash, Misfit, ZERO, content_digest, link};
 pub use entry::{
     Contribution, DecisionRecord, EFFECT_BENEFIT, Entry, OUTCOME_ADVISED, OUTCOME_PROPOSED,
-    ObservedRecord, ReviewRecord, VERDICTS, What,
+    ObservedRecord, RequestRow, ReviewRecord, VERDICTS, What,
 };
 pub use outcomes::{OUTCOME_ID_BYTES_MAX, Observed};
 pub use reading::Reading;
 pub use resident::{Ledger, Written};
 pub use restores::{IDS_SKIPPED, Restores};
-pub use rows::{ENTRY_TABLES, entry_of, row_of, time_column};
+pub use rows::{ENTRY_TABLES, entry_of, request_of, row_of, time_column};

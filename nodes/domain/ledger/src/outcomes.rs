@@ -1,7 +1,7 @@
 //! What became of a score, told once however often it is said.
 //!
 //! An outcome is the same if it has the same `outcome_id`, or, without one, is of the same decision
-//! (or score of an entity) by the same source. Said again it changes nothing; said otherwise it is an
+//! (or row of a request, or score of an entity) by the same source. Said again it changes nothing; said otherwise it is an
 //! entry of its own, and in the calibration it takes the place of what was said before.
 
 use super::chain::Hash;
@@ -50,7 +50,11 @@ impl Outcomes {
 /// The first half of a digest over what makes an outcome the same.
 fn key(outcome_id: &str, of: &ObservedRecord) -> u128 {
     let scored = of.scored_us.to_string();
+    let index = of.request.as_ref().map_or_default(|it| it.index.to_string());
     let parts = match (outcome_id, of.decision_id.as_str()) {
+        ("", "") if let Some(request) = &of.request => {
+            vec!["request", &of.source, &of.entity, &of.model, &request.id, &index]
+        }
         ("", "") => vec!["score", &of.source, &of.entity, &of.model, &of.version, &scored],
         ("", decision) => vec!["decision", &of.source, decision],
         (id, _) => vec!["id", &of.source, id],
@@ -88,7 +92,7 @@ impl Ledger {
             let said = format!(
                 "an outcome is a finite number, 0 or 1, or a value; its id has {OUTCOME_ID_BYTES_MAX} bytes at most"
             );
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         let key = key(outcome_id, &observed);
         let before = self.outcomes_said.said.get(&key).cloned();

@@ -2,6 +2,7 @@
 
 use super::exact;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::borrow::Cow;
 
 /// Separates status and payload in the binary form. No status contains it.
 const SEPARATOR: char = '\n';
@@ -24,17 +25,18 @@ pub struct Reading {
 /// The form in the log and in snapshots. It has no optional fields and released programs wrote these four, so
 /// a payload is appended to the status.
 #[derive(Serialize, Deserialize)]
-struct Binary(String, #[serde(with = "exact::single")] f32, i64, String);
+struct Binary<'a>(Cow<'a, str>, f32, i64, Cow<'a, str>);
 
 impl Serialize for Reading {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        match &self.payload {
-            Some(payload) if !to.is_human_readable() => {
-                let status = format!("{}{SEPARATOR}{payload}", self.status);
-                Binary(self.feature.clone(), self.value, self.event_time_us, status).serialize(to)
-            }
-            _ => Self::serialize(self, to),
+        if to.is_human_readable() {
+            return Self::serialize(self, to);
         }
+        let status = match &self.payload {
+            Some(payload) => format!("{}{SEPARATOR}{payload}", self.status).into(),
+            None => self.status.as_str().into(),
+        };
+        Binary(self.feature.as_str().into(), self.value, self.event_time_us, status).serialize(to)
     }
 }
 
@@ -46,8 +48,8 @@ impl<'de> Deserialize<'de> for Reading {
         let Binary(feature, value, event_time_us, status) = Binary::deserialize(from)?;
         let (status, payload) = match status.split_once(SEPARATOR) {
             Some((status, payload)) => (status.to_owned(), Some(payload.to_owned())),
-            None => (status, None),
+            None => (status.into_owned(), None),
         };
-        Ok(Self { feature, value, event_time_us, status, payload })
+        Ok(Self { feature: feature.into_owned(), value, event_time_us, status, payload })
     }
 }

@@ -33,9 +33,9 @@ pub struct Ledger {
     pub(super) head: Hash,
     reviews: u64,
     outcomes: u64,
+    #[serde(with = "schema::positional")]
     pub(super) outcomes_said: Outcomes,
-    /// Stored in a section of its own.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub restores: crate::Restores,
 }
 
@@ -155,7 +155,7 @@ impl Ledger {
         if review.reviewer.is_empty() || !VERDICTS.contains(&review.verdict.as_str()) {
             let said =
                 format!("a review has a reviewer and a verdict: one of {}", VERDICTS.join(", "));
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         self.fits(&review.decision_id, review.decision_seq, &review.decision_hash)?;
         let id = review.decision_id.clone();
@@ -178,7 +178,7 @@ impl Ledger {
         if known {
             return Ok(());
         }
-        Err(Refusal::Precondition(format!("decision {id} is not entry {seq} of the ledger")))
+        Err(Refusal::precondition(format!("decision {id} is not entry {seq} of the ledger")))
     }
 
     pub(crate) fn write_entry(&mut self, at: At, what: What, changes: &mut Changes) -> Written {

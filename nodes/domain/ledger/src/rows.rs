@@ -2,7 +2,7 @@
 
 use super::benefit::BenefitRecord;
 use super::chain::Hash;
-use super::entry::{DecisionRecord, Entry, ObservedRecord, ReviewRecord, What};
+use super::entry::{DecisionRecord, Entry, ObservedRecord, RequestRow, ReviewRecord, What};
 use schema::civil;
 use schema::table::{Cell, Table};
 
@@ -95,6 +95,8 @@ fn outcome_cells(of: &ObservedRecord) -> Vec<(&'static str, Cell)> {
         ("observed", Cell::Real(of.observed)),
         ("observed_ts", Cell::Time(of.observed_us)),
         ("source", Cell::text(&of.source)),
+        ("request_id", of.request.as_ref().map_or(Cell::Null, |it| Cell::text(&it.id))),
+        ("row_index", of.request.as_ref().map_or(Cell::Null, |it| Cell::Int(it.index.into()))),
     ]
 }
 
@@ -170,7 +172,15 @@ fn observed(row: &Row<'_>) -> Result<ObservedRecord, String> {
         observed: row.real("observed")?,
         observed_us: row.time("observed_ts")?,
         source: row.text("source")?,
+        request: request_of(row.row),
     })
+}
+
+/// The request that a row of `decision_outcome` names.
+pub fn request_of(row: &[Cell]) -> Option<RequestRow> {
+    let row = Row { table: civil::table("decision_outcome")?, row };
+    let index = row.whole("row_index").ok()?.try_into().ok()?;
+    Some(RequestRow { id: row.text("request_id").ok()?, index })
 }
 
 pub(super) struct Row<'a> {

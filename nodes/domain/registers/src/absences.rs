@@ -109,12 +109,12 @@ impl Writer<'_> {
     ) -> Result<u32, Refusal> {
         let (rows, now_us) = (&self.registers.rows, self.at.time_us);
         if !rows.has("resident", resident.as_bytes()) {
-            return Err(Refusal::NotFound(format!("no resident \"{resident:.64}\"")));
+            return Err(Refusal::not_found(schema::text::shared::no_resident(resident)));
         }
         let mut ended = rows.homes().absences_of(resident);
         let (end_us, new) = match step {
             AbsenceStep::Record { .. } if rows.is_restricted(resident) => {
-                return Err(Refusal::Precondition("this person's data may only be stored".into()));
+                return Err(Refusal::precondition("this person's data may only be stored"));
             }
             AbsenceStep::Record { from_us, until_us, reason } => {
                 let until_us = checked_end(now_us, from_us, until_us)?;
@@ -133,7 +133,7 @@ impl Writer<'_> {
                     id => it.text("absence_id") == id && !it.is_over(now_us),
                 });
                 if ended.is_empty() {
-                    return Err(Refusal::NotFound("this person has no such absence to end".into()));
+                    return Err(Refusal::not_found("this person has no such absence to end"));
                 }
                 (now_us, None)
             }
@@ -144,18 +144,18 @@ impl Writer<'_> {
             row
         });
         let rows: Result<Vec<_>, _> = ended.chain(new).map(|row| encode_row(&row)).collect();
-        self.upsert_rows(TABLE, &rows.map_err(|error| Refusal::Invalid(error.to_string()))?)
+        self.upsert_rows(TABLE, &rows.map_err(|error| Refusal::invalid(error.to_string()))?)
     }
 }
 
 fn checked_end(now_us: i64, from_us: i64, until_us: Option<i64>) -> Result<i64, Refusal> {
     if from_us.abs_diff(now_us) > (START_DAYS_MAX * DAY_US).unsigned_abs() {
         let why = format!("an absence must begin within {START_DAYS_MAX} days of today");
-        return Err(Refusal::Invalid(why));
+        return Err(Refusal::invalid(why));
     }
     let until_us = until_us.unwrap_or(from_us + DEFAULT_DAYS * DAY_US);
     if !(from_us + 1..=from_us + DAYS_MAX * DAY_US).contains(&until_us) {
-        return Err(Refusal::Invalid(format!(
+        return Err(Refusal::invalid(format!(
             "an absence must end after it begins, within {DAYS_MAX} days: record it again to extend it"
         )));
     }

@@ -2,6 +2,7 @@
 
 use crate::Writer;
 use imbl::OrdMap;
+use schema::Text;
 use schema::table::Cell;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -21,7 +22,7 @@ pub struct DeadLetter {
     pub door: String,
     /// A topic, a feed, a sender.
     pub source: String,
-    pub reason: String,
+    pub reason: Text,
     /// The first [`PAYLOAD_BYTES_KEPT`] bytes, as text.
     pub payload: String,
     /// How many there were.
@@ -31,7 +32,7 @@ pub struct DeadLetter {
 }
 
 impl DeadLetter {
-    pub fn new(door: &str, source: &str, reason: &str, payload: &[u8]) -> Self {
+    pub fn new(door: &str, source: &str, reason: impl Into<Text>, payload: &[u8]) -> Self {
         Self::cut_short(door, source, reason, (payload, payload.len() as u64))
     }
 
@@ -39,7 +40,7 @@ impl DeadLetter {
     pub fn cut_short(
         door: &str,
         source: &str,
-        reason: &str,
+        reason: impl Into<Text>,
         (payload, bytes): (&[u8], u64),
     ) -> Self {
         let mut hash = Sha256::new();
@@ -51,10 +52,12 @@ impl DeadLetter {
         let mut id = [0; 16];
         id.copy_from_slice(&hash.finalize()[..16]);
         let kept = payload.get(..PAYLOAD_BYTES_KEPT).unwrap_or(payload);
+        let mut reason = reason.into();
+        reason.truncate(WORDS_BYTES_MAX);
         Self {
             door: door.to_owned(),
             source: first_bytes(source, WORDS_BYTES_MAX),
-            reason: first_bytes(reason, WORDS_BYTES_MAX),
+            reason,
             payload: first_bytes(&String::from_utf8_lossy(kept), PAYLOAD_BYTES_KEPT),
             bytes,
             id: u128::from_le_bytes(id),
@@ -72,13 +75,13 @@ impl DeadLetter {
     }
 
     fn blank(self) -> Self {
-        let reason = "it speaks of somebody who is forgotten".to_owned();
+        let reason = "it speaks of somebody who is forgotten".into();
         Self { payload: String::new(), reason, ..self }
     }
 
     pub(crate) fn erased(&self) -> Self {
         let [source, reason, payload] = [schema::personal::ERASED; 3].map(str::to_owned);
-        Self { source, reason, payload, ..self.clone() }
+        Self { source, reason: reason.into(), payload, ..self.clone() }
     }
 }
 
@@ -162,7 +165,8 @@ impl DeadLetters {
     pub fn expire(&mut self, before_us: i64, is_spared: impl Fn(&str) -> bool) {
         for (number, kept) in self.kept.clone() {
             let DeadLetter { source, reason, payload, id, .. } = &kept.letter;
-            if kept.last_us < before_us && ![source, reason, payload].iter().any(|it| is_spared(it))
+            if kept.last_us < before_us
+                && ![source, reason.as_str(), payload].iter().any(|it| is_spared(it))
             {
                 self.kept.remove(&number);
                 self.number_of.remove(id);
@@ -183,7 +187,7 @@ fn row(number: u64, kept: &KeptLetter) -> Vec<Cell> {
         Cell::Int((number % KEPT) as i64),
         Cell::text(letter.door.clone()),
         Cell::text(letter.source.clone()),
-        Cell::text(letter.reason.clone()),
+        Cell::text(letter.reason.as_str()),
         Cell::text(letter.payload.clone()),
         Cell::Int(letter.bytes as i64),
         Cell::Int(*times as i64),

@@ -33,6 +33,13 @@ impl Directory<'_> {
     }
 }
 
+impl Rows {
+    /// The [`device_kind`] of a registered device.
+    pub fn kind_of_device(&self, device: &str) -> Option<&str> {
+        self.text("device", device, "kind").map(device_kind)
+    }
+}
+
 /// The code of a word in `device.kind`, or the word itself if it is a site's own.
 pub fn device_kind(word: &str) -> &str {
     schema::dictionary::code_of("device", "kind", word).ok().flatten().unwrap_or(word)

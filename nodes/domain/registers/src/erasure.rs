@@ -53,7 +53,7 @@ pub fn check_request(key: &str, reason: &str) -> Result<(), Refusal> {
 
 pub fn check_key(key: &str) -> Result<(), Refusal> {
     if key.is_empty() || !is_entity_key(key) || key.contains(char::is_control) {
-        return Err(Refusal::Invalid("give the key of a resident or a relative".to_owned()));
+        return Err(Refusal::invalid("give the key of a resident or a relative"));
     }
     Ok(())
 }
@@ -79,7 +79,7 @@ impl Writer<'_> {
             let (ts, index) = (Cell::Time(self.at.time_us), Cell::Int(self.at.index as i64));
             let row = [Cell::text(key), Cell::text(actor), Cell::text(reason), ts, index];
             rows.put(table, &row, key.as_bytes(), None)
-                .map_err(|error| Refusal::Invalid(error.to_string()))?;
+                .map_err(|error| Refusal::invalid(error.to_string()))?;
             self.changes.upsert(table, &row);
         }
         Ok(())
@@ -104,7 +104,7 @@ impl Writer<'_> {
         let erased = found.iter().filter_map(|(table, row)| self.erase_row(table, row)).collect();
         self.unlink_devices(key);
         self.replace_letters(|letter| {
-            let texts = [&letter.source, &letter.reason, &letter.payload];
+            let texts = [&letter.source, letter.reason.as_str(), &letter.payload];
             let is_named = |key: &String| texts.iter().any(|text| mentions(text, key));
             devices.iter().chain([&erasure.key]).any(is_named).then(|| letter.erased())
         });

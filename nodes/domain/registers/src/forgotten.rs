@@ -44,7 +44,7 @@ impl Forgotten {
 pub(crate) fn check_reason(reason: &str) -> Result<(), Refusal> {
     if reason.trim().is_empty() || reason.len() > REASON_BYTES_MAX {
         let said = format!("say on what ground, in at most {REASON_BYTES_MAX} bytes");
-        return Err(Refusal::Invalid(said));
+        return Err(Refusal::invalid(said));
     }
     Ok(())
 }
@@ -66,14 +66,14 @@ impl Writer<'_> {
     ) -> Result<u32, Refusal> {
         if keys.is_empty() || keys.len() > FORGET_AT_ONCE_MAX {
             let said = format!("1 to {FORGET_AT_ONCE_MAX} people are forgotten at once");
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         check_reason(reason)?;
         let is_known =
             |key: &&String| self.registers.forgotten.has(key) || !self.rows_naming(key).is_empty();
         if let Some(key) = keys.iter().find(|key| !(even_unknown || is_known(key))) {
             let key: String = key.chars().take(64).collect();
-            return Err(Refusal::NotFound(format!(
+            return Err(Refusal::not_found(format!(
                 "no resident and no relative {key:?}, so nobody was forgotten; for somebody whose row was \
                  withdrawn say --even-unknown"
             )));

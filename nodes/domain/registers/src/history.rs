@@ -217,7 +217,7 @@ fn from_json(kind: ColumnType, value: serde_json::Value) -> Option<Cell> {
         ColumnType::Bool => from_value(value).map(Cell::Bool),
         ColumnType::Int => from_value(value).map(Cell::Int),
         ColumnType::Real => from_value(value).map(Cell::Real),
-        ColumnType::Text => from_value(value).map(Cell::Text),
+        ColumnType::Text | ColumnType::Vector => from_value(value).map(Cell::Text),
         ColumnType::Time => from_value(value).map(Cell::Time),
         ColumnType::Date => from_value(value).map(Cell::Date),
         ColumnType::Texts => from_value(value).map(Cell::Texts),

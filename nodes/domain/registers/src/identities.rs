@@ -101,17 +101,20 @@ pub enum VaultStep {
 }
 
 /// All entries. A clone shares them.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(remote = "Self")]
 pub struct Identities {
     root: Option<RootSecret>,
-    entries: OrdMap<Id, SealedIdentity>,
-    /// Derived from the entries.
-    index: OrdSet<(u32, Id)>,
     destroyed_index: u64,
     /// By the key of an entry: the residents whose withdrawn rows named the person, as a contact or as themselves.
     withdrawn: OrdMap<String, BTreeSet<String>>,
     /// The fingerprints of erased and forgotten people.
     erased: OrdSet<u32>,
+    #[serde(serialize_with = "write_entries", deserialize_with = "read_entries")]
+    entries: OrdMap<Id, SealedIdentity>,
+    /// Derived from the entries.
+    #[serde(skip)]
+    index: OrdSet<(u32, Id)>,
 }
 
 impl Identities {
@@ -198,20 +201,32 @@ impl Identities {
     }
 }
 
+/// Without their ids, which follow from their keys.
+fn write_entries<S: Serializer>(
+    entries: &OrdMap<Id, SealedIdentity>,
+    to: S,
+) -> Result<S::Ok, S::Error> {
+    entries.values().collect::<Vec<_>>().serialize(to)
+}
+
+fn read_entries<'de, D: Deserializer<'de>>(
+    from: D,
+) -> Result<OrdMap<Id, SealedIdentity>, D::Error> {
+    let entries = Vec::<SealedIdentity>::deserialize(from)?;
+    Ok(entries.into_iter().map(|entry| (id_of(entry.key()), entry)).collect())
+}
+
 impl Serialize for Identities {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let entries: Vec<_> = self.entries().collect();
-        (&self.root, self.destroyed_index, &self.withdrawn, &self.erased, entries).serialize(to)
+        Self::serialize(self, to)
     }
 }
 
 impl<'de> Deserialize<'de> for Identities {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let (root, destroyed_index, withdrawn, erased, entries) =
-            <(_, _, _, _, Vec<SealedIdentity>)>::deserialize(from)?;
-        let mut all = Self { root, destroyed_index, withdrawn, erased, ..Self::default() };
-        for entry in &entries {
-            all.set(entry.key(), Some(entry));
+        let mut all = Self::deserialize(from)?;
+        for (id, entry) in &all.entries {
+            all.index.extend(entry.tags().skip(1).map(|tag| (tag, *id)));
         }
         Ok(all)
     }
@@ -254,14 +269,14 @@ impl Writer<'_> {
             }
             VaultStep::Set { key, before, entry, masks } => {
                 if identities.get(&key) != before.as_ref() {
-                    return Err(Refusal::Precondition(format!(
+                    return Err(Refusal::precondition(format!(
                         "{key} has just changed: try again"
                     )));
                 }
                 if entry.is_none() {
                     self.destroy_entry(&key);
                 } else if self.is_unwanted(&key) {
-                    return Err(Refusal::Precondition(format!("{key} is forgotten or erased")));
+                    return Err(Refusal::precondition(format!("{key} is forgotten or erased")));
                 }
                 self.set_identity(&key, entry.as_ref());
                 self.set_masks(&key, &masks);

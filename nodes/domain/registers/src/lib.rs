@@ -88,6 +88,8 @@ pub struct OldRules {
     pub ignores_row_dates: bool,
     /// A row does not keep what lists have repeated, and an undo does not keep what they have confirmed.
     pub ignores_repeats: bool,
+    /// A table takes only so many declared columns.
+    pub declared_columns_max: Option<usize>,
 }
 
 /// Everything that came from departments.

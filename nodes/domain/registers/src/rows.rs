@@ -73,7 +73,10 @@ pub(super) fn tables() -> impl Iterator<Item = &'static Table> {
 }
 
 pub(super) fn place_of(table: &str) -> Option<usize> {
-    tables().position(|each| each.name == table)
+    civil::position(table).or_else(|| {
+        let derived = [CORRECTION.name, CLAIM.name].iter().position(|name| *name == table)?;
+        Some(civil::TABLES.len() + derived)
+    })
 }
 
 /// A key that `subsidy` does not have may be the id of a claim.

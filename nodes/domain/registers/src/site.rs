@@ -1,6 +1,6 @@
 //! The declarations of the site's own columns and tables, which are kept as rows.
 
-use crate::{Rows, Writer};
+use crate::{OldRules, Rows, Writer};
 use schema::site::{
     self, Change, DAY, DECLARATION, DECLARATIONS, FIELD, NUMBER, Site, SiteTable, register_of,
     word_of,
@@ -62,6 +62,7 @@ fn validate(
     site: &Site,
     dropped: &mut DroppedFields,
     change: &Change,
+    old_rules: OldRules,
 ) -> Result<Option<SiteTable>, Refusal> {
     let has_values = |register: &str, field: &str| {
         rows.scan(register).any(|row| {
@@ -69,16 +70,18 @@ fn validate(
                 && row[NUMBER..=DAY].iter().any(|it| *it != Cell::Null)
         })
     };
-    let after = change.apply(site, &has_values).map_err(Refusal::Invalid)?;
+    let columns_max = old_rules.declared_columns_max.unwrap_or(site::COLUMNS_MAX);
+    let after = change.apply(site, columns_max, &has_values).map_err(Refusal::invalid)?;
     protect_history(dropped, site.table(change.table()), after.as_ref())
-        .map_err(Refusal::Invalid)?;
+        .map_err(Refusal::invalid)?;
     Ok(after)
 }
 
 impl crate::Registers {
     /// Applies a change to a copy of the declarations, and says whether it changed them.
     pub fn try_site_change(&self, site: &mut Site, change: &Change) -> Result<bool, Refusal> {
-        let after = validate(&self.rows, site, &mut self.imports.dropped_fields.clone(), change)?;
+        let mut dropped = self.imports.dropped_fields.clone();
+        let after = validate(&self.rows, site, &mut dropped, change, self.old_rules)?;
         let differs = site.table(change.table()) != after.as_ref();
         site.tables.retain(|table| table.name != change.table());
         site.tables.extend(after);
@@ -91,13 +94,14 @@ impl crate::Registers {
 pub fn change_site(writer: &mut Writer<'_>, change: &Change, actor: &str) -> Result<(), Refusal> {
     let (rows, name) = (&mut writer.registers.rows, change.table());
     let Some(table) = civil::table(DECLARATIONS) else { return Ok(()) };
-    let after = validate(rows, &rows.site, &mut writer.registers.imports.dropped_fields, change)?;
+    let dropped = &mut writer.registers.imports.dropped_fields;
+    let after = validate(rows, &rows.site, dropped, change, writer.registers.old_rules)?;
     if let Some(declared) = after {
         let (ts, index) = (Cell::Time(writer.at.time_us), Cell::Int(writer.at.index as i64));
         let row =
             [Cell::text(name), Cell::Text(declared.declaration()), Cell::text(actor), ts, index];
         rows.put(table, &row, name.as_bytes(), None)
-            .map_err(|error| Refusal::Invalid(error.to_string()))?;
+            .map_err(|error| Refusal::invalid(error.to_string()))?;
         writer.changes.upsert(table, &row);
     } else {
         rows.remove(table, name.as_bytes());

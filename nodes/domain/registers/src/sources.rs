@@ -13,7 +13,7 @@ const LETTERS_MAX: usize = 10;
 pub struct SourceState {
     pub position: SourcePosition,
     /// Why the last attempt failed; empty if it succeeded.
-    pub error: String,
+    pub error: schema::Text,
     pub changed_us: i64,
 }
 
@@ -147,10 +147,10 @@ impl SourceStates {
         let is_known = self.senders.contains_key(name);
         match sealed {
             None if !is_known => {
-                return Err(Refusal::NotFound(format!("no source {name:?} was added")));
+                return Err(Refusal::not_found(format!("no source {name:?} was added")));
             }
             Some(_) if !is_known && self.senders.len() >= SENDERS_MAX => {
-                return Err(Refusal::Exhausted(format!(
+                return Err(Refusal::exhausted(format!(
                     "at most {SENDERS_MAX} sources can be added"
                 )));
             }

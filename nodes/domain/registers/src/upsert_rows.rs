@@ -24,16 +24,16 @@ impl Writer<'_> {
             let said = format!(
                 "{table:?} is not a reference table: its rows come from the cluster itself"
             );
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         };
         // All or nothing: every row is checked before the first one moves.
         let mut row = Vec::new();
-        let invalid = |error: RowError| Refusal::Invalid(error.to_string());
+        let invalid = |error: RowError| Refusal::invalid(error.to_string());
         for bytes in rows {
             decode_into(bytes, &mut row).map_err(invalid)?;
             table.pad(&mut row);
             table.check(&row).and_then(|()| table.check_key(&row)).map_err(invalid)?;
-            self.registers.rows.site().check_row(table, &row).map_err(Refusal::Invalid)?;
+            self.registers.rows.site().check_row(table, &row).map_err(Refusal::invalid)?;
         }
         let bulk = columns.map(|columns| {
             let corrections = Corrections::agreed(self.registers, table).unwrap_or_default();
@@ -118,11 +118,7 @@ impl Writer<'_> {
 
     /// A row that was taken back stands in its place again, with its versions, to be held against what
     /// comes; false where there is none. Whoever calls looks whether it may stay.
-    pub fn put_back(&mut self, table: &Table, row: &[Cell]) -> bool {
-        table.key_of(row).is_ok_and(|key| self.put_back_by(table, &key))
-    }
-
-    fn put_back_by(&mut self, table: &Table, key: &[u8]) -> bool {
+    pub(crate) fn put_back_by(&mut self, table: &Table, key: &[u8]) -> bool {
         let Some(stored) = self.registers.tombstones.take(table, key) else { return false };
         self.registers.rows.put_stored(table, key, &stored).is_ok()
     }

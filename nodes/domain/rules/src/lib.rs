@@ -12,15 +12,17 @@
 )]
 
 mod conditions;
+mod messages;
+mod refusal_texts;
 mod set;
 
 pub use conditions::{
     Alarm, CENTRE, Comparison, Conditions, Found, Kept, Novelty, Opens, Pause, PlaceId, Plan,
     Previous, Sight, Signal, Spot, Trial, Verdict, WearerChange, What, alarm_of, allow_signs,
     body_sensors, can_wait, check_data, check_own_kind, check_reader, doubt_alarm, erase_home,
-    has_unread_samples, is_movement, is_muted, is_replay, is_undated, kind_can_wait, novelty,
-    of_device_alarms, pauses, report_unread, revoke_late_alarm, set_back, take_returned,
-    yield_stillness,
+    fault_reason, forget_kind, has_muted_movement, has_unread_samples, is_movement, is_muted,
+    is_replay, is_too_old, is_undated, kind_can_wait, novelty, of_device_alarms, pauses,
+    report_unread, revoke_late_alarm, set_back, take_returned, yield_stillness,
 };
 pub use set::{
     AlertRule, BedExit, DANGER_CLASS, DeviceAlerts, DeviceClass, FlappingRule, Grade, HoursOfDay,

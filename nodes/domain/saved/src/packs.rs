@@ -42,11 +42,11 @@ impl Packs {
     pub fn step(&mut self, at: At, step: PackStep) -> Result<(), Refusal> {
         let PackStep { name, files, revision, by } = step;
         if revision != self.revision {
-            return Err(Refusal::Precondition("the packs changed meanwhile: try again".to_owned()));
+            return Err(Refusal::precondition("the packs changed meanwhile: try again"));
         }
         let before = self.installed.get(&name);
         if let Some(pack) = before.filter(|pack| !by.keeps_all && pack.owner != by.name) {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "the pack {name} belongs to {}",
                 pack.owner
             )));
@@ -57,13 +57,13 @@ impl Packs {
                 return Ok(());
             }
             if before.is_none() && self.installed.len() >= PACKS_MAX {
-                return Err(Refusal::Exhausted(format!("a site has at most {PACKS_MAX} packs")));
+                return Err(Refusal::exhausted(format!("a site has at most {PACKS_MAX} packs")));
             }
             let version = before.map_or(1, |pack| pack.version + 1);
             let pack = Pack { files, version, owner: by.name, installed_us: at.time_us };
             self.installed.insert(name, Arc::new(pack));
         } else if self.installed.remove(&name).is_none() {
-            return Err(Refusal::NotFound(format!("no pack is called {name:.64}")));
+            return Err(Refusal::not_found(format!("no pack is called {name:.64}")));
         }
         self.revision += 1;
         Ok(())
@@ -73,13 +73,11 @@ impl Packs {
 pub fn check_pack(name: &str, files: &BTreeMap<String, String>) -> Result<(), Refusal> {
     let is_allowed = |sign: char| sign.is_alphanumeric() || "-_".contains(sign);
     if !(1..=64).contains(&name.chars().count()) || !name.chars().all(is_allowed) {
-        return Err(Refusal::Invalid(
-            "a pack's name has 1 to 64 letters, digits, - or _".to_owned(),
-        ));
+        return Err(Refusal::invalid("a pack's name has 1 to 64 letters, digits, - or _"));
     }
     let bytes: usize = files.iter().map(|(path, text)| path.len() + text.len()).sum();
     if !(1..=FILES_MAX).contains(&files.len()) || bytes > BYTES_MAX {
-        return Err(Refusal::Invalid(format!(
+        return Err(Refusal::invalid(format!(
             "a pack has 1 to {FILES_MAX} TOML files with at most {BYTES_MAX} bytes; {name} has {} with {bytes}",
             files.len()
         )));

@@ -34,10 +34,10 @@ impl Pages {
         let Page { content, version } = seen;
         if name.trim().is_empty() || name.chars().count() > NAME_CHARS_MAX {
             let why = format!("a page's name has 1 to {NAME_CHARS_MAX} characters");
-            return Err(Refusal::Invalid(why));
+            return Err(Refusal::invalid(why));
         }
         if content.len() > PAGE_BYTES_MAX {
-            return Err(Refusal::Invalid(format!("a page has at most {PAGE_BYTES_MAX} bytes")));
+            return Err(Refusal::invalid(format!("a page has at most {PAGE_BYTES_MAX} bytes")));
         }
         let key = (owner.to_owned(), name.to_owned());
         let known = self.0.get(&key);
@@ -47,19 +47,19 @@ impl Pages {
         }
         if version != current {
             let why = "the page has changed meanwhile: load it again".to_owned();
-            return Err(Refusal::Precondition(why));
+            return Err(Refusal::precondition(why));
         }
         if content.is_empty() {
             self.0.remove(&key);
             return Ok(());
         }
         if known.is_none() && self.of(owner).count() >= PAGES_MAX {
-            return Err(Refusal::Exhausted(format!("an account has at most {PAGES_MAX} pages")));
+            return Err(Refusal::exhausted(format!("an account has at most {PAGES_MAX} pages")));
         }
         let bytes: usize = self.0.values().map(|page| page.content.len()).sum();
         if bytes - before.len() + content.len() > BYTES_MAX {
             let why = format!("the pages of all accounts have at most {} MiB", BYTES_MAX >> 20);
-            return Err(Refusal::Exhausted(why));
+            return Err(Refusal::exhausted(why));
         }
         self.0.insert(key, Arc::new(Page { content, version: version + 1 }));
         Ok(())

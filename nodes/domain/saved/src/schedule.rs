@@ -78,7 +78,7 @@ impl FromStr for Schedule {
     fn from_str(text: &str) -> Result<Self, Refusal> {
         Self::read(text).ok_or_else(|| {
             let text: String = text.chars().take(40).collect();
-            Refusal::Invalid(format!(
+            Refusal::invalid(format!(
                 "{text:?} is no schedule: write `daily 07:00`, `mon 07:00` or `monthly 1 07:00`, with a day of the \
                  month up to {DAY_OF_MONTH_MAX}"
             ))

@@ -34,6 +34,14 @@ schema::words! {
         Report "report",
         /// The id of another report with parameters, as JSON. It has a schedule, and no name in SQL.
         Preset "preset",
+        /// A view whose result each node keeps for a while.
+        MaterializedView "materialized_view",
+    }
+}
+
+impl Kind {
+    pub fn is_view(self) -> bool {
+        matches!(self, Self::View | Self::MaterializedView)
     }
 }
 
@@ -106,11 +114,11 @@ pub fn check_name(name: &str) -> Result<(), Refusal> {
     };
     let shown: String = name.chars().take(2 * WORD_BYTES_MAX).collect();
     match name.split_once('.') {
-        Some((schema, _)) if TAKEN.contains(&schema) => Err(Refusal::Invalid(format!(
+        Some((schema, _)) if TAKEN.contains(&schema) => Err(Refusal::invalid(format!(
             "{schema} is not a schema for views of one's own: take another, such as own"
         ))),
         Some((schema, word)) if is_word(schema) && is_word(word) => Ok(()),
-        _ => Err(Refusal::Invalid(format!(
+        _ => Err(Refusal::invalid(format!(
             "{shown:?} is no name: write schema.name, each of small letters, digits and _, up to {WORD_BYTES_MAX} bytes"
         ))),
     }
@@ -162,7 +170,7 @@ impl Shelf {
                 check_name(&to)?;
                 let saved = self.owned(&name, by)?;
                 if self.kept.contains_key(&to) {
-                    return Err(Refusal::Precondition(format!("{to} is there already")));
+                    return Err(Refusal::precondition(format!("{to} is there already")));
                 }
                 write(self, &name, "dropped", &saved);
                 write(self, &to, "renamed", &saved);
@@ -182,11 +190,11 @@ impl Shelf {
     fn owned(&self, name: &str, by: &By) -> Result<Arc<Saved>, Refusal> {
         match self.kept.get(name) {
             Some(saved) if by.owns(saved) => Ok(Arc::clone(saved)),
-            Some(saved) => Err(Refusal::Precondition(format!(
+            Some(saved) => Err(Refusal::precondition(format!(
                 "{name} is {}'s: take another name",
                 saved.owner
             ))),
-            None => Err(Refusal::NotFound(format!("there is no view and no report {name}"))),
+            None => Err(Refusal::not_found(format!("there is no view and no report {name}"))),
         }
     }
 
@@ -200,15 +208,15 @@ impl Shelf {
     ) -> Result<Option<Saved>, Refusal> {
         check_name(name)?;
         if pushed.text.len() > TEXT_BYTES_MAX {
-            return Err(Refusal::Invalid(format!("a text may have {TEXT_BYTES_MAX} bytes")));
+            return Err(Refusal::invalid(format!("a text may have {TEXT_BYTES_MAX} bytes")));
         }
-        if pushed.schedule.is_some() && pushed.kind == Kind::View {
-            return Err(Refusal::Invalid("only a report has a schedule".to_owned()));
+        if pushed.schedule.is_some() && pushed.kind.is_view() {
+            return Err(Refusal::invalid("only a report has a schedule"));
         }
         let before = self.kept.contains_key(name).then(|| self.owned(name, by)).transpose()?;
         if before.is_none() && self.kept.len() >= KEPT_MAX {
             let said = format!("{KEPT_MAX} views and reports are kept already: drop one");
-            return Err(Refusal::Exhausted(said));
+            return Err(Refusal::exhausted(said));
         }
         if before.as_ref().is_some_and(|before| before.pushed == pushed) {
             return Ok(None);

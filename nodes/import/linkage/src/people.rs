@@ -8,20 +8,6 @@ const DOUBTFUL: f64 = 0.1;
 const CANDIDATES_MAX: usize = 5;
 const NAME_CHARS_MAX: usize = 64;
 
-/// What a reviewer reads for each field and level.
-const EVIDENCE: [[&str; 4]; 5] = [
-    ["same name", "name sounds the same", "similar name", "different name"],
-    ["same birthday", "similar birthday", "same year of birth", "different year of birth"],
-    ["same sex", "", "", "different sex"],
-    [
-        "rest of the number equal",
-        "number has one difference",
-        "number has two differences",
-        "different number",
-    ],
-    ["same home or telephone", "same community", "other home in the community", "lives elsewhere"],
-];
-
 /// What a list says of somebody. An empty field is unknown.
 #[derive(Clone, Debug, Default)]
 pub struct Person {
@@ -44,8 +30,8 @@ pub struct Candidate {
     /// Counts through the known people, and then through the new ones.
     pub index: usize,
     pub probability: f64,
-    /// Which fields agree, without their values.
-    pub evidence: String,
+    /// Of name, birth, sex, number and home, where both have them.
+    pub agreements: [Option<Agreement>; 5],
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -195,11 +181,7 @@ fn decide(pairs: &[Pair<5>], records: &[Record<'_>], first: &[usize]) -> Link {
     let candidate = |pair: &Pair<5>| Candidate {
         index: first[pair.earlier],
         probability: pair.odds / total,
-        evidence: pair
-            .known()
-            .map(|(at, level)| EVIDENCE[at][level as usize])
-            .collect::<Vec<_>>()
-            .join(", "),
+        agreements: pair.agreements,
     };
     let best = &pairs[0];
     let contradicts =

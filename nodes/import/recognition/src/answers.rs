@@ -1,13 +1,14 @@
 //! Questions about a table, and the options and answers that settle them.
 
 use crate::{PlanError, SourceTable, Target};
+use schema::Text;
 use std::cell::Cell;
 
 /// It is answered by `key=choice`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     pub key: String,
-    pub text: String,
+    pub text: Text,
     pub choices: Vec<String>,
 }
 
@@ -83,9 +84,9 @@ impl<'a> Answers<'a> {
         if tables.iter().flat_map(|table| &table.headings).any(|heading| heading == key) {
             return Err(PlanError::Target((*choice).to_owned()));
         }
-        Err(PlanError::Answer(format!(
-            "{key}={choice} fits no heading and no question of these files"
-        )))
+        Err(PlanError::Answer(
+            format!("{key}={choice} fits no heading and no question of these files").into(),
+        ))
     }
 }
 

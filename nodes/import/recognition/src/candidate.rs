@@ -2,9 +2,11 @@
 
 use crate::conversion::Conversion;
 use crate::kinds::{BY_VALUES, Kind, Rank};
+use crate::texts;
 use crate::values::{Sample, is_digits};
 use crate::words::WORDS;
 use crate::{Constant, Field, ListKind, Target, contacts};
+use schema::Text;
 
 /// So many values, none of them a code, show that a heading means something else here.
 const VALUES_TO_REFUTE: usize = 5;
@@ -198,21 +200,21 @@ impl<'a> Candidate<'a> {
     }
 
     /// Why to ask, although this candidate is the best of all.
-    pub(crate) fn doubt(&self, title: &str, all: &[Self]) -> Option<String> {
+    pub(crate) fn doubt(&self, title: &str, all: &[Self]) -> Option<Text> {
         let has_status = self.targets.contains(&Target::column("resident", "status"));
         let removal = WORDS.removals.found_in(title).filter(|_| !has_status && !self.ends_people());
         if let Some(word) = self.kind.list.doubts.found_in(title).or(removal) {
-            return Some(format!("its title says {word}"));
+            return Some(texts::title_says(word));
         }
         if let Some(word) = self.reversal_in(title) {
-            return Some(format!("its title says {word}"));
+            return Some(texts::title_says(word));
         }
         let is_titled = |it: &Self| it.kind.list.titles.found_in(title).is_some();
         if self.ends_people() && !is_titled(self) && self.word_of_the_dead().is_none() {
             let mut samples = self.samples.iter();
             let other = samples.find(|it| it.is_about_others() && it.heading.ends_with("姓名"));
             if let Some(other) = other {
-                return Some(format!("its dates may be about the person in {}", other.heading));
+                return Some(texts::dates_of_other_person(other.heading));
             }
         }
         let mut columns = self.samples.iter().zip(&self.targets);
@@ -220,23 +222,21 @@ impl<'a> Candidate<'a> {
             && title.contains("发放")
             && columns.any(|(it, target)| *target == Target::Unknown && it.heading.contains("金额"))
         {
-            return Some(
-                "a list of payments needs the columns 补贴项目, 所属月份 and 发放时间".to_owned(),
-            );
+            return Some(texts::payment_columns_missing());
         }
         if self.kind.list_kind() != ListKind::Roster || is_titled(self) {
-            return self.lacks_dates().then(|| "most rows have no date".to_owned());
+            return self.lacks_dates().then(texts::most_rows_undated);
         }
         if let Some(word) = self.word_of_the_dead().filter(|_| !has_status) {
-            return Some(format!("a heading says {word}"));
+            return Some(texts::heading_says(word));
         }
         let read = self.targets.iter().filter(|it| it.is_read()).count();
         if read <= 2 && self.targets.iter().filter(|it| **it == Target::Unknown).count() > read {
-            return Some("most of its columns are not read".to_owned());
+            return Some(texts::most_columns_unread());
         }
         // Without its one telling column, any list of people looks like a roster.
         let other = all.iter().find(|it| it.kind.has_contacts() && is_titled(it))?;
-        Some(format!("{} needs --answer HEADING={}", other.kind.name, other.missing()?))
+        Some(texts::kind_lacks_column(&other.kind.name, other.missing()?))
     }
 
     /// Two points for each column that is read, and more for the title and the marks. None if it does not fit.

@@ -1,6 +1,7 @@
 //! A site's answers about the headings and words of a list that has no import plan.
 
-use crate::PlanError;
+use crate::{PlanError, texts};
+use schema::Text;
 use schema::identity::scrub;
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ pub fn parse_answers(answers: &[String]) -> Result<Vec<(String, String)>, PlanEr
         it.rsplit_once('=').map(|(subject, choice)| (subject.trim().into(), choice.trim().into()))
     });
     let pairs: Option<_> = pairs.collect();
-    pairs.ok_or_else(|| PlanError::Answer("write an answer as SUBJECT=CHOICE".to_owned()))
+    pairs.ok_or_else(|| PlanError::Answer("write an answer as SUBJECT=CHOICE".into()))
 }
 
 /// `HEADING=CHOICE` and `HEADING:WORD=WORD`, of this request and of earlier ones.
@@ -68,15 +69,15 @@ impl Glossary {
             let whole = headings().find(|it| it == subject).map(|it| (it, None));
             let word = |it: &'a str| Some((it, Some(subject.strip_prefix(it)?.strip_prefix(':')?)));
             let found = whole.or_else(|| headings().find_map(word));
-            found.map(|(heading, word)| (heading, word, choice.as_str())).ok_or_else(|| {
-                PlanError::Answer(format!("the table has no column {}", scrub(subject)))
-            })
+            found
+                .map(|(heading, word)| (heading, word, choice.as_str()))
+                .ok_or_else(|| PlanError::Answer(texts::answer_without_column(scrub(subject))))
         };
         self.given.iter().map(resolve).collect()
     }
 
     /// A note that names the earlier answers which apply to these headings.
-    pub fn reminder(&self, headings: &[String]) -> Option<String> {
+    pub fn reminder(&self, headings: &[String]) -> Option<Text> {
         let earlier = self.all.iter().filter(|(subject, _)| {
             !self.is_given(subject)
                 && headings
@@ -85,6 +86,6 @@ impl Glossary {
         });
         let earlier: Vec<_> =
             earlier.map(|(subject, choice)| format!("{subject}={choice}")).collect();
-        (!earlier.is_empty()).then(|| format!("earlier answers apply: {}", earlier.join(", ")))
+        (!earlier.is_empty()).then(|| texts::earlier_answers_apply(earlier.join(", ")))
     }
 }

@@ -14,6 +14,7 @@ mod recognise;
 mod settings;
 mod standing;
 mod table;
+mod texts;
 mod unread;
 mod values;
 mod words;

@@ -2,6 +2,7 @@
 
 use crate::kinds::spellings;
 use crate::plan::named;
+use crate::texts;
 use crate::words::WORDS;
 use crate::{Field, Glossary, PlanError, Target};
 use serde::{Deserialize, Serialize};
@@ -85,18 +86,14 @@ impl PaymentList {
         };
         for (heading, word, choice) in glossary.given(headings)? {
             if choice == "amount" && crate::money_unit(heading).is_some_and(|it| it != "元") {
-                return Err(PlanError::Answer(format!(
-                    "{heading} is not in yuan: convert the column"
-                )));
+                return Err(PlanError::Answer(texts::amount_not_in_yuan(heading)));
             }
             if word.is_some()
                 && self == Self::Recipients
                 && choice != Glossary::FORGET
                 && crate::Standing::of(heading, choice).is_none()
             {
-                return Err(PlanError::Answer(format!(
-                    "{choice} is no known state: write 正常 or 停发"
-                )));
+                return Err(PlanError::Answer(texts::payment_state_unknown(choice)));
             }
             let is_valid = match word {
                 None => choices.split(", ").any(|it| it == choice),
@@ -105,9 +102,7 @@ impl PaymentList {
                     .contains_key(&PaymentColumn::State),
             };
             if !is_valid && choice != Glossary::FORGET {
-                return Err(PlanError::Answer(format!(
-                    "write HEADING:WORD=WORD for the column of states, or HEADING=CHOICE with one of {choices}"
-                )));
+                return Err(PlanError::Answer(texts::answer_invalid(choices)));
             }
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! What a list is, and what each of its columns becomes.
 
 use crate::words::{WORDS, WordList, key};
+use schema::Text;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,31 +9,27 @@ use std::str::FromStr;
 
 #[derive(Debug, thiserror::Error)]
 pub enum PlanError {
-    #[error("{0:?} is no target: write ignore, TABLE.COLUMN, contact1.phone, or one of {all}", all = Field::NAMES.join(", "))]
+    #[error("{0:?} is no target: write ignore, TABLE.COLUMN, contact1.phone, or one of {all}", all = Field::WORDS.join(", "))]
     Target(String),
     #[error("{0}")]
-    Answer(String),
+    Answer(Text),
     #[error("the plan cannot be read: {0}")]
     Toml(#[from] toml::de::Error),
+}
+
+impl From<PlanError> for Text {
+    fn from(error: PlanError) -> Self {
+        if let PlanError::Answer(text) = error { text } else { error.to_string().into() }
+    }
 }
 
 /// An enum whose variants are written as the given names.
 macro_rules! named {
     ($(#[$doc:meta])* $type:ident { $($(#[$note:meta])* $variant:ident $name:literal,)* }) => {
-        $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-        pub enum $type { $($(#[$note])* #[serde(rename = $name)] $variant,)* }
-
-        impl $type {
-            pub const NAMES: &[&str] = &[$($name),*];
-
-            pub const fn name(self) -> &'static str {
-                match self { $(Self::$variant => $name,)* }
-            }
-
-            pub fn parse(name: &str) -> Option<Self> {
-                match name { $($name => Some(Self::$variant),)* _ => None }
-            }
+        schema::words! {
+            $(#[$doc])*
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+            pub enum $type: name { $($(#[$note])* #[serde(rename = $name)] $variant $name,)* }
         }
     };
 }

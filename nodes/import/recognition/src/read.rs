@@ -4,8 +4,9 @@ use crate::contacts::Heading;
 use crate::kinds::{self, Kind, spellings};
 use crate::values::looks_like;
 use crate::words::{WORDS, key, unnumbered};
-use crate::{Field, RejectedRow, SourceRow, SourceTable, Target};
-use formats::{Sheet, SheetError, day_in};
+use crate::{Field, RejectedRow, SourceRow, SourceTable, Target, texts};
+use formats::{RefusedRow, Sheet, SheetError, day_in};
+use schema::Text;
 use schema::calendar::Day;
 use schema::site::Site;
 use std::collections::BTreeSet;
@@ -25,7 +26,7 @@ pub type ReadError = SheetError;
 pub struct Contents {
     pub tables: Vec<SourceTable>,
     /// One line for each file or sheet that is no table.
-    pub skipped: Vec<String>,
+    pub skipped: Vec<Text>,
 }
 
 fn ending(file: &str) -> Option<String> {
@@ -53,10 +54,9 @@ pub fn read(file: &str, bytes: &[u8], site: &Site) -> Result<Contents, ReadError
         match outlines(file, bytes) {
             Some(table) => contents.tables.push(table),
             None if ending(file).as_deref() == Some("geojson") => {
-                let reason = "it is no GeoJSON Feature or FeatureCollection in UTF-8".to_owned();
-                return Err(SheetError::Damaged { file: file.to_owned(), reason });
+                return Err(SheetError::NoGeoJson { file: file.to_owned() });
             }
-            None => contents.skipped.push(format!("{file} is skipped: it is no table")),
+            None => contents.skipped.push(texts::table_skipped(file, texts::no_table())),
         }
         return Ok(contents);
     }
@@ -70,14 +70,14 @@ pub fn read(file: &str, bytes: &[u8], site: &Site) -> Result<Contents, ReadError
             sheet: unnumbered(name).to_owned(),
             ..SourceTable::default()
         };
-        match sheet.map_err(|why| why.to_string()).and_then(|it| with_headings(it, &kinds)) {
+        match sheet.map_err(formats::Skipped::text).and_then(|it| with_headings(it, &kinds)) {
             Ok(sheet) => {
                 fill(&mut table, sheet, &kinds, &mut memory)
                     .ok_or_else(|| too_large(format!("{} MiB of rows", MEMORY_MAX >> 20)))?;
                 contents.tables.extend(upper_divisions(&table));
                 contents.tables.push(table);
             }
-            Err(why) => contents.skipped.push(format!("{} is skipped: {why}", table.name())),
+            Err(why) => contents.skipped.push(texts::table_skipped(table.name(), why)),
         }
         Ok(())
     })?;
@@ -107,7 +107,7 @@ fn is_heading(kinds: &[Kind], text: &str) -> bool {
 }
 
 /// Headings are stored with the plan, so a first record must never pass for them.
-fn with_headings(sheet: Sheet, kinds: &[Kind]) -> Result<Sheet, String> {
+fn with_headings(sheet: Sheet, kinds: &[Kind]) -> Result<Sheet, Text> {
     let is_value = |text: &String| {
         let mut numbers = text.split(|letter: char| !letter.is_numeric());
         numbers.any(|number| number.len() > 10)
@@ -116,9 +116,9 @@ fn with_headings(sheet: Sheet, kinds: &[Kind]) -> Result<Sheet, String> {
     let (known, unknown): (Vec<_>, Vec<_>) =
         sheet.headings().iter().partition(|text| is_heading(kinds, text));
     if known.is_empty() && unknown.len() < 2 {
-        Err("it is no table".to_owned())
+        Err(texts::no_table())
     } else if known.len() < 3 && unknown.into_iter().any(is_value) {
-        Err("it has no row of headings".to_owned())
+        Err(texts::no_headings())
     } else {
         Ok(sheet)
     }
@@ -138,12 +138,13 @@ fn fill(
     let is_used = |at: &usize| !is_ignored[*at] && is_heading(kinds, &table.headings[*at]);
     sheet.set_used((0..is_ignored.len()).filter(is_used).collect());
     let mut remarks = Vec::new();
-    while let Some(row) = sheet.next() {
+    while let Some(row) = sheet.next_record() {
         let (line, mut cells, reason) = match row {
             Ok((line, cells)) => (line, cells, None),
-            Err(error) => (error.line, sheet.take_refused(), Some(error.reason)),
+            Err(RefusedRow { line, cells, reason }) => (line, cells, Some(reason)),
         };
-        *memory = memory.checked_sub(crate::table::row_bytes(cells.iter().chain(&reason)))?;
+        let bytes = crate::table::row_bytes(cells.iter()) + reason.as_deref().map_or(0, str::len);
+        *memory = memory.checked_sub(bytes)?;
         if is_no_record(&cells, &is_ignored) {
             remarks.push(line);
         } else if let Some(reason) = reason {
@@ -162,10 +163,7 @@ fn fill(
     }
     table.notes.extend(sheet.notes());
     if let Some(first) = remarks.first() {
-        let count = remarks.len();
-        table.notes.push(format!(
-            "rows without a record are left out: {count}, the first on line {first}"
-        ));
+        table.notes.push(texts::rows_without_record(remarks.len(), *first));
     }
     Some(())
 }
@@ -218,9 +216,7 @@ fn read_title(table: &mut SourceTable, above: &[String]) {
     let in_name = day_in(&table.file);
     let in_title = labelled.or_else(|| day_in(&table.title)).or_else(|| day_in(&table.sheet));
     if let Some((day, other)) = in_title.as_ref().zip(in_name.as_ref()).filter(|(a, b)| a != b) {
-        table
-            .notes
-            .push(format!("the list's own day {day} counts, not {other} in the file's name"));
+        table.notes.push(texts::own_day_counts(day, other));
     }
     let day = in_title.or(in_name).or_else(|| day_in(&text));
     // September's list may be printed again in December.

@@ -7,7 +7,10 @@ use crate::kinds::{self, Kind};
 use crate::table::REJECTION_HEADINGS;
 use crate::values::{Sample, samples};
 use crate::words::{WORDS, key, split_brackets};
-use crate::{Constant, Field, ListKind, Plan, PlanError, PlannedColumn, SourceTable, Target};
+use crate::{
+    Constant, Field, ListKind, Plan, PlanError, PlannedColumn, SourceTable, Target, texts,
+};
+use schema::Text;
 use schema::geo::Datum;
 use schema::site::{self, Site};
 use std::collections::BTreeSet;
@@ -25,7 +28,7 @@ pub struct Recognised {
     pub reused: bool,
     /// Nothing may be imported until these are answered.
     pub questions: Vec<Question>,
-    pub notes: Vec<String>,
+    pub notes: Vec<Text>,
     /// What a column of this kind of table may become.
     pub targets: Vec<Target>,
 }
@@ -115,10 +118,10 @@ impl Planner<'_> {
     }
 
     fn error(&self, text: &str) -> PlanError {
-        PlanError::Answer(format!("{}: {text}", self.table.name()))
+        PlanError::Answer(format!("{}: {text}", self.table.name()).into())
     }
 
-    fn question(&self, subject: &str, text: String, choices: Vec<String>) -> Question {
+    fn question(&self, subject: &str, text: Text, choices: Vec<String>) -> Question {
         Question { key: format!("{}:{subject}", self.table.name()), text, choices }
     }
 
@@ -229,9 +232,8 @@ impl Planner<'_> {
         }
         let why = match best[..] {
             [] => {
-                found.notes.push(format!(
-                    "no known list has the headings {}: name its kind with --kind, or see `hearth site table --help`",
-                    self.table.headings.iter().take(8).cloned().collect::<Vec<_>>().join(", ")
+                found.notes.push(texts::headings_unknown(
+                    self.table.headings.iter().take(8).cloned().collect::<Vec<_>>().join(", "),
                 ));
                 return None;
             }
@@ -239,7 +241,7 @@ impl Planner<'_> {
                 Some(why) => why,
                 None => return Some(one.kind),
             },
-            _ => "several fit".to_owned(),
+            _ => texts::several_kinds_fit(),
         };
         let mut choices: Vec<String> = best.iter().map(|it| it.kind.name.clone()).collect();
         if roster.missing().is_none() && !choices.contains(&roster.kind.name) {
@@ -253,11 +255,7 @@ impl Planner<'_> {
             choices.push(deaths);
         }
         choices.push(SKIP.to_owned());
-        found.questions.push(self.question(
-            "kind",
-            format!("which kind of list is it ({why})?"),
-            choices,
-        ));
+        found.questions.push(self.question("kind", texts::which_kind(why), choices));
         None
     }
 
@@ -326,7 +324,7 @@ impl Planner<'_> {
         found.reused =
             earlier.is_some_and(|it| self.stored.iter().any(|plan| plan.name == it.name));
         for (target, headings) in &candidate.ties {
-            let text = format!("which column has the person's own {target}?");
+            let text = texts::which_column(target.to_string());
             found.questions.push(self.question(&target.to_string(), text, headings.clone()));
         }
         if let Some(target) = kind.list.implies.as_ref().filter(|it| kind.list.marks.contains(it))
@@ -334,7 +332,7 @@ impl Planner<'_> {
             && !candidate.targets.contains(target)
         {
             let values: BTreeSet<String> = kind.list.values().map(|it| it.1.to_owned()).collect();
-            let text = format!("which {target} do its rows have?");
+            let text = texts::which_value(target.to_string());
             found.questions.push(self.question(&target.to_string(), text, Vec::from_iter(values)));
         }
         found.notes.extend(self.unknown_columns(&candidate));
@@ -373,19 +371,21 @@ impl Planner<'_> {
 
     /// Refuses answers that the plan could not follow.
     fn check(&self, candidate: &Candidate<'_>) -> Result<(), PlanError> {
-        let kind = &candidate.kind.name;
+        let (table, kind) = (self.table.name(), &candidate.kind.name);
         for (given, planned) in self.given.iter().zip(&candidate.targets) {
             if let Some(given) = given.as_ref().filter(|given| *given != planned) {
-                let count = if candidate.kind.reads(given) { "only one" } else { "no" };
-                return Err(self.error(&format!("a list of the kind {kind} has {count} {given}")));
+                return Err(PlanError::Answer(if candidate.kind.reads(given) {
+                    texts::column_mapped_twice(table, kind, given.to_string())
+                } else {
+                    texts::column_not_in_kind(table, kind, given.to_string())
+                }));
             }
         }
-        candidate.missing().map_or(Ok(()), |need| {
-            Err(self.error(&format!("the kind {kind} needs {need}: add --answer HEADING=TARGET")))
-        })
+        let required = |need| PlanError::Answer(texts::column_required(table, kind, need));
+        candidate.missing().map(required).map_or(Ok(()), Err)
     }
 
-    fn unknown_columns(&self, candidate: &Candidate<'_>) -> Vec<String> {
+    fn unknown_columns(&self, candidate: &Candidate<'_>) -> Vec<Text> {
         let kind = candidate.kind;
         let subject = kind.list.tables.iter().find(|table| site::SUBJECTS.contains(table));
         let Some(table) = subject.or(kind.is_own.then_some(kind.name.as_str())) else {
@@ -399,8 +399,7 @@ impl Planner<'_> {
                 && !identifiers.iter().any(|field| sample.is(*field))
         });
         let hints = unknown.map(|(Sample { heading, values, .. }, _)| {
-            let command = site::how_to_declare(table, heading, formats::site::guess_type(values));
-            format!("to keep {heading}: {command}")
+            site::how_to_declare(table, heading, formats::site::guess_type(values))
         });
         hints.collect()
     }
@@ -446,9 +445,7 @@ impl Planner<'_> {
         let datum = given.or_else(|| stated.into_iter().find_map(Datum::parse));
         let is_stated = candidate.has(Field::Datum) || candidate.has(Field::Outline);
         if datum.is_none() && !is_stated && !sample.values.is_empty() {
-            let text =
-                "which datum do its coordinates have (GPS: wgs84; 高德, 腾讯: gcj02; 百度: bd09)?";
-            found.questions.push(self.question("datum", text.to_owned(), choices));
+            found.questions.push(self.question("datum", texts::which_datum(), choices));
         }
         Ok(datum)
     }

@@ -1,6 +1,7 @@
 //! A list as text, wherever it came from.
 
 use crate::words::WORDS;
+use schema::Text;
 use serde::{Deserialize, Serialize};
 
 /// One sheet, text file, query result or batch of messages. Its cells hold identifiers in clear: never log it.
@@ -22,7 +23,7 @@ pub struct SourceTable {
     /// Rows that could not be read.
     pub rejected: Vec<RejectedRow>,
     /// What was left out or guessed.
-    pub notes: Vec<String>,
+    pub notes: Vec<Text>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +38,7 @@ pub struct RejectedRow {
     pub line: u64,
     /// Empty if the row could not be split into cells.
     pub cells: Vec<String>,
-    pub reason: String,
+    pub reason: Text,
 }
 
 pub(crate) fn row_bytes<'a>(texts: impl Iterator<Item = &'a String>) -> usize {

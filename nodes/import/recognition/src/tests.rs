@@ -143,7 +143,7 @@ fn rejected_rows_come_back_as_a_part_of_their_list() {
 
 #[test]
 fn templates_are_recognised_as_what_they_are() {
-    let lists = ListKind::NAMES.iter().filter(|name| **name != "table");
+    let lists = ListKind::WORDS.iter().filter(|name| **name != "table");
     for name in lists.chain(&["assessment", "visit", "meal", "health_summary", "region_successor"])
     {
         let bytes = template(name, &Site::default()).unwrap();

@@ -1,7 +1,8 @@
 //! Whether a cell of a column that nobody reads could change somebody's life, entitlement or payment.
 
 use crate::words::{WORDS, WordList, key};
-use crate::{Field, ListKind, PaymentColumn, PaymentList, Standing};
+use crate::{Field, ListKind, PaymentColumn, PaymentList, Standing, texts};
+use schema::Text;
 use schema::calendar::Day;
 use serde::Deserialize;
 
@@ -55,11 +56,8 @@ impl Unread {
     }
 
     /// Why a row is held back, with the answers that release it.
-    pub fn question(heading: &str, targets: &str) -> String {
-        format!(
-            "the column {heading} is not read, and could change this row: add --answer '{heading}=CHOICE' with \
-             {targets} or ignore"
-        )
+    pub fn question(heading: &str, targets: &str) -> Text {
+        texts::unread_column_matters(heading, targets)
     }
 
     /// The targets that a cell may be meant for, if it could change what its row stores.

@@ -54,7 +54,9 @@ pub fn rejected_workbook(tables: &[SourceTable]) -> Result<Vec<u8>, WorkbookErro
             for (at, row) in (HEADING_ROW + 1..).zip(rows) {
                 let line = row.line.to_string();
                 let own = row.cells.iter().enumerate().filter(|(at, _)| is_own(*at));
-                let cells = [&row.reason, &line].into_iter().chain(own.map(|(_, cell)| cell));
+                let cells = [row.reason.as_str(), &line]
+                    .into_iter()
+                    .chain(own.map(|(_, cell)| cell.as_str()));
                 for (column, cell) in (0..).zip(cells) {
                     sheet.write_string_with_format(at, column, fitted(cell), &text)?;
                 }

@@ -1,7 +1,9 @@
 //! Collects the output of the sheets and files that are one list of one day.
 
 use crate::list::Line;
+use crate::texts;
 use crate::{Cluster, Remark, Resolved, Row, TableRows};
+use schema::Text;
 use schema::civil;
 use schema::identity::scrub;
 use schema::table::{Cell, Table, decode_row, encode_row};
@@ -80,7 +82,7 @@ impl Record {
         self.values.iter().find(differs).filter(|_| self.table == other.table).map(|it| it.0)
     }
 
-    fn encode(self, source: usize) -> Result<(&'static Table, RowId, Row), String> {
+    fn encode(self, source: usize) -> Result<(&'static Table, RowId, Row), Text> {
         let table =
             civil::table(self.table).ok_or_else(|| format!("there is no table {}", self.table))?;
         let (mut cells, mut columns) = (vec![Cell::Null; table.columns.len()], 0);
@@ -146,12 +148,14 @@ impl<'a> Batch<'a> {
         &mut self.resolved[line.list.position]
     }
 
-    pub(crate) fn warn(&mut self, line: Line<'_>, reason: &str) {
-        self.of(line).warnings.push(Remark { source: line.at, reason: scrub(reason) });
+    pub(crate) fn warn(&mut self, line: Line<'_>, mut reason: Text) {
+        reason.edit(&mut |it| *it = scrub(it));
+        self.of(line).warnings.push(Remark { source: line.at, reason });
     }
 
-    pub(crate) fn reject(&mut self, line: Line<'_>, reason: &str) {
-        self.of(line).rejected.push(Remark { source: line.at, reason: scrub(reason) });
+    pub(crate) fn reject(&mut self, line: Line<'_>, mut reason: Text) {
+        reason.edit(&mut |it| *it = scrub(it));
+        self.of(line).rejected.push(Remark { source: line.at, reason });
         if let Some(table) = line.list.register() {
             let column = table.columns[0].name;
             let key = line.target(&recognition::Target::column(table.name, column));
@@ -166,7 +170,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Writes all records of a line, or none. Where lines contradict each other, the first one holds.
-    pub(crate) fn write(&mut self, line: Line<'a>, records: Vec<Record>) -> Result<(), String> {
+    pub(crate) fn write(&mut self, line: Line<'a>, records: Vec<Record>) -> Result<(), Text> {
         let mut rows = Vec::with_capacity(records.len());
         for record in records {
             let (table, id, mut row) = record.encode(line.at)?;
@@ -189,7 +193,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Writes a row that is not merged with others of its key.
-    pub(crate) fn write_apart(&mut self, line: Line<'_>, record: Record) -> Result<(), String> {
+    pub(crate) fn write_apart(&mut self, line: Line<'_>, record: Record) -> Result<(), Text> {
         let (table, _, row) = record.encode(line.at)?;
         self.push(line, table, row);
         Ok(())
@@ -201,7 +205,7 @@ impl<'a> Batch<'a> {
         line: Line<'_>,
         record: Record,
         day: i32,
-    ) -> Result<(), String> {
+    ) -> Result<(), Text> {
         let (table, _, row) = record.encode(line.at)?;
         self.push(line, table, Row { since: Some(day), ..row });
         Ok(())
@@ -217,7 +221,7 @@ impl<'a> Batch<'a> {
         [line.list.position, at, tables[at].rows.len() - 1].map(|it| it as u32)
     }
 
-    fn merged(&mut self, line: Line<'a>, place: [u32; 3], row: &Row) -> Result<Row, String> {
+    fn merged(&mut self, line: Line<'a>, place: [u32; 3], row: &Row) -> Result<Row, Text> {
         let [list, at, index] = place.map(|it| it as usize);
         let TableRows { table, rows } = &self.resolved[list].tables[at];
         let (table, first) = (table.name, rows[index].clone());
@@ -240,7 +244,7 @@ impl<'a> Batch<'a> {
             {
                 return Err(reason);
             }
-            self.warn(line, &reason);
+            self.warn(line, reason);
         }
         for (column, cell) in later.values {
             merged.fill(column, cell);
@@ -250,20 +254,9 @@ impl<'a> Batch<'a> {
     }
 
     /// Warns at the line that holds, and returns the reason for the other.
-    pub(crate) fn contradiction(
-        &mut self,
-        first: Line<'a>,
-        second: Line<'a>,
-        what: &str,
-    ) -> String {
-        self.warn(
-            first,
-            &format!("{} gives another {what}: check which is right", second.name_for(first)),
-        );
-        format!(
-            "{} has the same number or key with another {what}, and was taken instead",
-            first.name_for(second)
-        )
+    pub(crate) fn contradiction(&mut self, first: Line<'a>, second: Line<'a>, what: &str) -> Text {
+        self.warn(first, texts::other_row_differs(second.name_for(first), what));
+        texts::other_row_taken(first.name_for(second), what)
     }
 
     pub(crate) fn finish(mut self) -> Vec<Resolved> {

@@ -3,6 +3,7 @@
 use crate::Cluster;
 use crate::batch::{Batch, Record};
 use crate::list::{Line, code};
+use crate::texts;
 use recognition::{ContactField, ListKind, Target};
 use schema::identity::{self, Identity, mask_phone};
 use schema::table::Cell;
@@ -67,16 +68,11 @@ impl Contacts {
                 &[identity.name.as_str(), phone.map_or(resident, String::as_str)].join("|"),
             );
             if !identity.fits() || is_erased(cluster, &identity, [&other, resident]) {
-                batch.warn(
-                    line,
-                    &format!(
-                        "left out contact {number}, whose name is too long or whose data was erased"
-                    ),
-                );
+                batch.warn(line, texts::contact_left_out(number.to_string()));
                 continue;
             }
             if phone.is_none() {
-                batch.warn(line, &format!("contact {number} has no valid telephone number"));
+                batch.warn(line, texts::contact_without_phone(number.to_string()));
             }
             let is_same = |known: Identity| {
                 (!known.name.is_empty() && known.name == identity.name)
@@ -88,7 +84,7 @@ impl Contacts {
             });
             let consents = !is_barred && stated.get("consent") != Some(&Cell::Bool(false));
             if is_barred && stated.get("consent") == Some(&Cell::Bool(true)) {
-                batch.warn(line, &format!("consent for contact {number} was withdrawn; only a row of `relation` gives it again"));
+                batch.warn(line, texts::contact_consent_stays_withdrawn(number.to_string()));
             }
             let mut record = stated.clone();
             record.set("other_key", Cell::text(&other));

@@ -3,6 +3,7 @@
 use crate::World;
 use crate::batch::{Batch, Record};
 use crate::entry::Entry;
+use crate::texts;
 use address::Address;
 use std::collections::{BTreeSet, HashMap};
 
@@ -21,20 +22,18 @@ pub(crate) fn write<'a>(world: &World<'_>, entries: &[Entry<'a>], batch: &mut Ba
     }
     let record = |entry: &Entry<'_>| {
         entry.error.clone().map_or(Ok(()), Err)?;
-        let address = entry.address(homes).ok_or("the address names no single known building")?;
+        let address = entry.address(homes).ok_or_else(texts::building_not_identified)?;
         let found = by_building.get(&building(address)).into_iter().flatten();
         let found = found.filter(|it| homes.index.address(**it).area.agrees_with(&address.area));
         let keys: BTreeSet<&str> = found.map(|it| homes.all[*it].building.as_str()).collect();
-        let key = keys
-            .first()
-            .filter(|_| keys.len() == 1)
-            .ok_or("the address names no single known building")?;
+        let key =
+            keys.first().filter(|_| keys.len() == 1).ok_or_else(texts::building_not_identified)?;
         let mut record = Record::new("building", &[("building_id", key)]);
         crate::regions::locate(entry.line, &mut record).map(|()| record)
     };
     for entry in entries {
         if let Err(reason) = record(entry).and_then(|it| batch.write(entry.line, vec![it])) {
-            batch.reject(entry.line, &reason);
+            batch.reject(entry.line, reason);
         }
     }
 }

@@ -3,8 +3,10 @@
 use crate::batch::{Batch, Record};
 use crate::entry::{Entry, Outcome};
 use crate::identify::names_agree;
+use crate::texts;
 use crate::{World, wearers};
 use recognition::ListKind;
+use schema::Text;
 use schema::table::Cell;
 
 /// Adds the home and the wearer to the entry of a device.
@@ -12,7 +14,7 @@ pub(crate) fn complete(
     world: &World<'_>,
     entry: &mut Entry<'_>,
     batch: &mut Batch<'_>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let id = entry.value("device_id").and_then(Cell::as_text).unwrap_or_default();
     let stored = Record::of_row("device", world.cluster.row("device", id).unwrap_or_default());
     if crate::moves::keep_handover(world, entry, &stored, batch) {
@@ -42,7 +44,7 @@ pub(crate) fn complete(
 }
 
 /// Sets the home of an entry, and its person if the named user lives there.
-fn place(world: &World<'_>, entry: &mut Entry<'_>, batch: &mut Batch<'_>) -> Result<(), String> {
+fn place(world: &World<'_>, entry: &mut Entry<'_>, batch: &mut Batch<'_>) -> Result<(), Text> {
     // The user's name and the rest of the address outweigh a misspelled community.
     if let Some(address) = entry.unsettled.as_mut().filter(|it| {
         it.area.code.is_empty()
@@ -83,16 +85,13 @@ fn place(world: &World<'_>, entry: &mut Entry<'_>, batch: &mut Batch<'_>) -> Res
     } else if entry.home.is_none() {
         return Err(match address {
             Some(address) if users.len() > 1 || homes.index.find(address).len() > 1 => {
-                "several homes fit: add the street and the community, or the user's name"
+                texts::several_homes_fit()
             }
-            Some(_) => {
-                "no known home has this address: import the roster first, or correct the address"
-            }
-            None => "give the address, or the number or telephone of a user whose home is known",
-        }
-        .to_owned());
+            Some(_) => texts::no_home_at_address(),
+            None => texts::device_address_missing(),
+        });
     } else if !user.name.is_empty() && !people.all.is_empty() {
-        batch.warn(entry.line, "the named user is not known to live at this address");
+        batch.warn(entry.line, texts::user_lives_elsewhere());
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! A home's door stands twice in the registers: as the unit and room of `dwelling`, and in the text of its address.
 
 use crate::Cluster;
+use crate::address_texts;
 use crate::batch::Record;
 use crate::regions::Regions;
 use address::{Address, Gazetteer, with_digits};
@@ -14,7 +15,11 @@ pub struct Door {
 }
 
 /// Completes a correction so that the address, the unit and the room name one door, or says why it cannot.
-pub fn corrected_door(cluster: &dyn Cluster, dwelling: &str, asked: Door) -> Result<Door, String> {
+pub fn corrected_door(
+    cluster: &dyn Cluster,
+    dwelling: &str,
+    asked: Door,
+) -> Result<Door, schema::Text> {
     let row = |table| Record::of_row(table, cluster.row(table, dwelling).unwrap_or_default());
     let (home, address) = (row("dwelling"), row("address"));
     let changed = |new: &Option<String>, old: &str| new.clone().filter(|it| it != old);
@@ -35,11 +40,11 @@ pub fn corrected_door(cluster: &dyn Cluster, dwelling: &str, asked: Door) -> Res
     let door = [wanted(&unit, "单元", &stated[0]), wanted(&room, "室", &stated[1])];
     if text.is_none() && door != stated {
         let rewritten = with_door(current, &stated, &door).filter(|it| parse(it) == door);
-        let why = "the address names another door: correct its text too";
+        let why = address_texts::address_needs_correction();
         return Ok(Door { address: Some(rewritten.ok_or(why)?), ..asked });
     }
     if door != stated {
-        return Err("the address names another door than the unit and the room".to_owned());
+        return Err(address_texts::address_contradicts_door());
     }
     let before = parse(address.text("text"));
     let follows = |at: usize| Some(stated[at].clone()).filter(|it| *it != before[at]);

@@ -4,9 +4,11 @@ use crate::batch::Record;
 use crate::homes::{Homes, address_of};
 use crate::list::{Line, code};
 use crate::states::{self, Effect};
+use crate::texts;
 use crate::{World, regions};
 use address::Address;
 use recognition::{Field, ListKind};
+use schema::Text;
 use schema::calendar::Day;
 use schema::identity::{self, CitizenNumber, Document, Identity};
 use schema::table::Cell;
@@ -36,7 +38,7 @@ pub(crate) struct Entry<'a> {
     pub(crate) unsettled: Option<Box<Address>>,
     pub(crate) outcome: Outcome,
     /// Why the line cannot be taken. It is identified all the same, so that its person is not absent.
-    pub(crate) error: Option<String>,
+    pub(crate) error: Option<Text>,
     /// Another line of the list has the same person.
     pub(crate) is_repeat: bool,
     /// A later roster has the person, so this one only fills gaps.
@@ -47,7 +49,7 @@ pub(crate) struct Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    pub(crate) fn read(world: &World<'_>, line: Line<'a>, warnings: &mut Vec<String>) -> Self {
+    pub(crate) fn read(world: &World<'_>, line: Line<'a>, warnings: &mut Vec<Text>) -> Self {
         let mut entry = Self {
             line,
             described: if line.list.names_people() {
@@ -69,7 +71,7 @@ impl<'a> Entry<'a> {
         entry
     }
 
-    fn read_values(&mut self, world: &World<'_>, warnings: &mut Vec<String>) -> Result<(), String> {
+    fn read_values(&mut self, world: &World<'_>, warnings: &mut Vec<Text>) -> Result<(), Text> {
         let line = self.line;
         if line.kind() != ListKind::Organisations {
             self.unsettled = address_of(line, &world.regions.gazetteer)?.map(Box::new);
@@ -77,18 +79,13 @@ impl<'a> Entry<'a> {
         self.records = line.records(warnings)?;
         let identity = &self.described.identity;
         if !identity.fits() {
-            return Err(format!(
-                "a name or a number has at most {} bytes",
-                identity::FIELD_BYTES_MAX
-            ));
+            return Err(texts::identifier_too_long(identity::FIELD_BYTES_MAX));
         }
         if identity.name.contains(|it: char| it.is_ascii_digit())
             && !self.described.has_valid_number
             && line.kind() != ListKind::Devices
         {
-            return Err(
-                "the name has digits: check whether the cells are in the right columns".to_owned()
-            );
+            return Err(texts::name_has_digits());
         }
         crate::rows::site_records(world, line, &|_| "unknown".to_owned())?;
         if line.list.has(Field::Longitude) || line.list.has(Field::Coordinates) {
@@ -96,22 +93,19 @@ impl<'a> Entry<'a> {
         }
         self.read_certificate(warnings)?;
         if states::stays_in_district(world, line) {
-            return Err(
-                "the destination is a known street: a roster moves people within the district"
-                    .to_owned(),
-            );
+            return Err(texts::destination_in_district());
         }
         states::read(self, world.cluster.local_day())?;
         self.read_days(world.cluster.local_day())
     }
 
-    fn read_certificate(&mut self, warnings: &mut Vec<String>) -> Result<(), String> {
+    fn read_certificate(&mut self, warnings: &mut Vec<Text>) -> Result<(), Text> {
         let certificate = self.line.field(Field::DisabilityNumber);
         let Some((kind, level)) = CitizenNumber::disability(certificate) else { return Ok(()) };
         if CitizenNumber::parse(certificate)
             .is_ok_and(|it| it.as_str() != self.described.identity.document)
         {
-            return Err("the disability certificate belongs to another citizen number".to_owned());
+            return Err(texts::certificate_of_other_person());
         }
         let kind = code("resident", "disab_type", &kind.to_string()).unwrap_or_default();
         let resident = Record::among(&mut self.records, "resident");
@@ -119,19 +113,17 @@ impl<'a> Entry<'a> {
             [("disab_type", Cell::text(kind)), ("disab_level", Cell::Int(level.into()))]
         {
             if resident.get(column).is_some_and(|it| *it != cell) {
-                warnings.push(format!(
-                    "{column} differs from the certificate's number; the column was taken"
-                ));
+                warnings.push(texts::certificate_differs(column));
             }
             resident.fill(column, cell);
         }
         Ok(())
     }
 
-    fn read_days(&mut self, today: i64) -> Result<(), String> {
+    fn read_days(&mut self, today: i64) -> Result<(), Text> {
         let line = self.line;
         let departed = line.day(Field::Departed).map(|day| day.map_or(Cell::Null, Cell::Date));
-        let departed = departed.map_err(|_| "write the day of departure as 2026-11-22")?;
+        let departed = departed.map_err(|_| texts::departure_day_invalid())?;
         let born = Day::of_text(&self.described.identity.birth).map(Day::days);
         for (what, day) in [
             ("death", self.value("died").or(self.value("death_date"))),
@@ -139,10 +131,10 @@ impl<'a> Entry<'a> {
         ] {
             let Some(&Cell::Date(day)) = day else { continue };
             if i64::from(day) > today {
-                return Err(format!("the day of {what} is in the future"));
+                return Err(texts::row_day_in_future(what));
             }
             if born.is_some_and(|born| i64::from(day) < born) {
-                return Err(format!("the day of {what} is before the birth"));
+                return Err(texts::row_day_before_birth(what));
             }
         }
         if departed != Cell::Null || line.kind() == ListKind::Departures {
@@ -182,7 +174,7 @@ pub(crate) fn bare_name(text: &str) -> String {
     identity::name(text).split('(').next().unwrap_or_default().to_owned()
 }
 
-fn describe(line: Line<'_>, warnings: &mut Vec<String>) -> Description {
+fn describe(line: Line<'_>, warnings: &mut Vec<Text>) -> Description {
     let mut identity = Identity {
         name: bare_name(line.first_of(&[Field::Name, Field::Wearer])),
         birth: birth(line),
@@ -216,8 +208,7 @@ fn describe(line: Line<'_>, warnings: &mut Vec<String>) -> Description {
     if let Some(Document::Citizen(number)) = &document {
         let born = number.birth_text();
         if !born.starts_with(&identity.birth) || is_female == Some(!number.is_female()) {
-            warnings
-                .push("birth or sex differs from the citizen number, which was taken".to_owned());
+            warnings.push(texts::number_overrules_row());
         }
         (identity.birth, is_female) = (born, Some(number.is_female()));
     }
@@ -229,7 +220,7 @@ fn describe(line: Line<'_>, warnings: &mut Vec<String>) -> Description {
         (Field::BankAccount, identity.bank_account.is_empty()),
     ] {
         if is_missing && !line.field(field).is_empty() {
-            warnings.push(format!("left out {}, which cannot be read", field.name()));
+            warnings.push(texts::field_unreadable(field.name()));
         }
     }
     Description { identity, is_female, has_valid_number: document.is_some() }

@@ -3,8 +3,10 @@
 use crate::Cluster;
 use crate::batch::Record;
 use crate::list::Line;
+use crate::texts;
 use address::{Address, CHARS_MAX, Gazetteer, Index, Premises};
 use recognition::Field;
+use schema::Text;
 use schema::table::Cell;
 use std::collections::{BTreeSet, HashMap};
 
@@ -22,7 +24,7 @@ const PARTS: [(Field, &str); 6] = [
 ];
 
 /// What the columns of a line, or the name of its sheet, say of where it is.
-pub(crate) fn address_of(line: Line<'_>, gazetteer: &Gazetteer) -> Result<Option<Address>, String> {
+pub(crate) fn address_of(line: Line<'_>, gazetteer: &Gazetteer) -> Result<Option<Address>, Text> {
     let sheet = line.list.table.sheet.as_str();
     let region = |field, level| match line.field(field) {
         "" if gazetteer.find(level, sheet).is_some()
@@ -35,7 +37,7 @@ pub(crate) fn address_of(line: Line<'_>, gazetteer: &Gazetteer) -> Result<Option
     let (street, community) = (region(Field::Street, 4), region(Field::Community, 5));
     let parse = |text: &str| {
         let address = Address::parse(gazetteer, street, community, text);
-        address.ok_or_else(|| format!("an address has at most {CHARS_MAX} characters"))
+        address.ok_or_else(|| texts::listed_address_too_long(CHARS_MAX))
     };
     let mut text = without_long_numbers(line.field(Field::Address));
     if ["", "同户籍地", "同户籍地址"].contains(&text.as_str()) && !line.list.has(Field::Room)
@@ -274,7 +276,7 @@ impl Homes {
         line: Line<'_>,
         home: usize,
         records: &mut Vec<Record>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Text> {
         self.describe(cluster, home, records);
         let (grid, community) = (line.field(Field::Grid), &self.index.address(home).area.code);
         if !grid.is_empty() && !community.is_empty() {

@@ -5,6 +5,7 @@ use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::homes::detail;
 use crate::people::is_assistance;
+use crate::texts;
 use recognition::{Field, ListKind};
 use schema::identity::{self, Document};
 use schema::table::Cell;
@@ -72,11 +73,11 @@ fn destination(
             && address.area.code.is_empty()
             && !known.area.code.is_empty()
         {
-            batch.warn(entry.line, "the community is unknown and the rest of the address is the same, so the home stays");
+            batch.warn(entry.line, texts::home_stays_without_community());
             return current;
         }
         if address.is_misspelling_of(known) && entry.home.is_none_or(|it| !homes.all[it].exists) {
-            batch.warn(entry.line, "the estate seems misspelled, so the home stays");
+            batch.warn(entry.line, texts::home_stays_misspelled());
             return current;
         }
         let only_names_region = address.premises == address::Premises::default()
@@ -87,22 +88,16 @@ fn destination(
             || only_names_region)
             && homes.is_located(home)
         {
-            batch.warn(entry.line, "the address differs from the person's known home, which stays");
+            batch.warn(entry.line, texts::known_home_stays());
             return current;
         }
     }
     if address.area.code.is_empty() && !world.regions.gazetteer.is_empty() {
-        batch.warn(
-            entry.line,
-            "the address names no single known community, so the home belongs to none",
-        );
+        batch.warn(entry.line, texts::home_without_community());
     }
     entry.home.or(family.filter(|it| homes.index.address(*it).agrees_with(address))).or_else(|| {
         let address = entry.unsettled.as_deref()?;
-        batch.warn(
-            entry.line,
-            "the address does not identify one home, so nobody is known to share it",
-        );
+        batch.warn(entry.line, texts::home_not_identified());
         Some(world.homes.add_unlocated(world.cluster, &world.people.all[person].key, address))
     })
 }
@@ -159,10 +154,7 @@ pub(crate) fn arrange<'a>(world: &mut World<'_>, entries: &mut [Entry<'a>], batc
     for (at, person, home) in movers {
         let (entry, people) = (&entries[at], &world.people);
         if people.all[person].household.is_some_and(|it| people.households[it].is_assisted) {
-            batch.warn(
-                entry.line,
-                "the person leaves an assisted household: import the assistance list again",
-            );
+            batch.warn(entry.line, texts::leaves_assisted_household());
         }
         let is_open = |it: &usize| {
             let household = &people.households[*it];
@@ -239,10 +231,7 @@ fn assist<'a>(
             }
         }
         if households.len() > 1 {
-            batch.warn(
-                entries[members[0].0].line,
-                "the members live in different homes, each of which counts as a household",
-            );
+            batch.warn(entries[members[0].0].line, texts::members_live_apart());
         }
     }
     for (at, household) in complete {
@@ -288,10 +277,5 @@ fn separate<'a>(world: &mut World<'_>, entry: &Entry<'a>, others: &[usize], batc
         records.push(Record { overrides: true, ..resident });
     }
     let outcome = batch.write(entry.line, records).err();
-    batch.warn(
-        entry.line,
-        outcome
-            .as_deref()
-            .unwrap_or("others in the home are not listed, and become a household of their own"),
-    );
+    batch.warn(entry.line, outcome.unwrap_or_else(texts::housemates_not_listed));
 }

@@ -3,16 +3,14 @@
 use crate::batch::Batch;
 use crate::entry::{Description, Entry, Outcome};
 use crate::numbers::{self, Lookalikes, corrections};
-use crate::{Candidate, Decision, Review, World};
+use crate::texts;
+use crate::{Candidate, Decision, Review, World, evidence};
 use linkage::Link;
 use recognition::ListKind;
+use schema::Text;
 use schema::calendar::Day;
 use schema::identity::{CitizenNumber, Document, Identity, ListSource, mask_document, mask_name};
 use std::collections::{HashMap, HashSet};
-
-const RESEMBLES: &str = "the row resembles a known person, but not enough to be sure";
-pub(crate) const ERASED: &str =
-    "this person's data was erased on request, and is not imported again";
 
 pub(crate) fn names_agree(a: &str, b: &str) -> bool {
     if a.is_empty() || b.is_empty() || a == b {
@@ -144,7 +142,7 @@ impl Matcher<'_, '_, '_> {
         let chosen = if let Some(Decision::Same(key)) = &decision { Some(key) } else { None };
         let holder = self.holder(at).or_else(|| self.world.people.find(cluster, &key));
         if self.is_erased(chosen.unwrap_or(&key)) {
-            self.reject(at, ERASED);
+            self.reject(at, texts::row_of_erased_person());
         } else if let Some(person) = chosen.and_then(|it| self.world.people.find(cluster, it)) {
             self.world.people.allow_new_number(person, &self.entries[at]);
             self.take(at, person);
@@ -166,17 +164,17 @@ impl Matcher<'_, '_, '_> {
         if let Some(&first) = self.firsts.get(&person) {
             let reason =
                 self.batch.contradiction(self.entries[first].line, self.entries[at].line, "name");
-            self.reject(at, &reason);
+            self.reject(at, reason);
         } else if self.world.cluster.decision(&self.review_id(at)) == Some(Decision::Different) {
-            self.reject(at, "a review found that the number belongs to somebody else: correct it");
+            self.reject(at, texts::number_of_other_person());
         } else {
             let key = self.world.people.all[person].key.clone();
             let candidate = Candidate {
                 key,
                 probability: 0.5,
-                evidence: "same number, different name".to_owned(),
+                evidence: Text::join([evidence::same_number(), evidence::different_name()], ", "),
             };
-            self.hold(at, "the number is known under another name", vec![candidate]);
+            self.hold(at, texts::number_under_other_name(), vec![candidate]);
         }
     }
 
@@ -227,14 +225,21 @@ impl Matcher<'_, '_, '_> {
                 Link::None => (false, Vec::new()),
             };
             let (mut candidates, mut sure) = (Vec::new(), None);
-            for linkage::Candidate { index, probability, evidence } in found {
+            for linkage::Candidate { index, probability, agreements } in found {
                 let earlier = index.checked_sub(known).map(|it| open[it]);
                 if let Some(person) = earlier.map_or(Some(index), |it| self.entries[it].person()) {
                     let other = &self.world.people.all[person];
                     let numbers_differ = other.described.has_valid_number
                         && self.entries[at].described.has_valid_number;
                     sure = (is_sure && !numbers_differ).then_some(person);
-                    candidates.push(Candidate { key: other.key.clone(), probability, evidence });
+                    if sure.is_none() {
+                        let evidence = evidence::of(agreements);
+                        candidates.push(Candidate {
+                            key: other.key.clone(),
+                            probability,
+                            evidence,
+                        });
+                    }
                 } else {
                     candidates.extend(
                         earlier.and_then(|it| self.doubts.get(&it)).into_iter().flatten().cloned(),
@@ -248,7 +253,7 @@ impl Matcher<'_, '_, '_> {
                         usize::from(self.entries[at].person().is_some());
                 }
                 None if candidates.is_empty() => self.add(at),
-                None => self.hold(at, RESEMBLES, candidates),
+                None => self.hold(at, texts::row_resembles_person(), candidates),
             }
         }
     }
@@ -262,7 +267,7 @@ impl Matcher<'_, '_, '_> {
             && self.world.cluster.decision(&self.review_id(at)) != Some(Decision::Different)
         {
             if !self.recall(at) {
-                self.hold(at, RESEMBLES, vec![known]);
+                self.hold(at, texts::row_resembles_person(), vec![known]);
             }
             return;
         }
@@ -274,23 +279,18 @@ impl Matcher<'_, '_, '_> {
         }
         if let Some(reason) = self.obstacle(at, &key) {
             self.mention_namesakes(at);
-            return self.reject(at, &reason);
+            return self.reject(at, reason);
         }
         let (line, mut described) = (self.entries[at].line, self.entries[at].described.clone());
         if resembles_erased {
             if !described.has_valid_number {
-                return self.reject(at, &format!("{ERASED}; a namesake needs a valid number"));
+                return self
+                    .reject(at, texts::namesake_needs_number(texts::row_of_erased_person()));
             }
-            self.batch.warn(
-                line,
-                "has an erased person's name and birthday or home: tell the privacy officer",
-            );
+            self.batch.warn(line, texts::row_like_erased_person());
         }
         if !described.has_valid_number {
-            self.batch.warn(
-                line,
-                &format!("added without a valid number{}", numbers::fault(&self.entries[at])),
-            );
+            self.batch.warn(line, texts::added_without_number(numbers::fault(&self.entries[at])));
             let identity = &mut described.identity;
             if identity.birth.is_empty() && identity.document.len() == 18 {
                 let born = [6..10, 10..12, 12..14].map(|it| &identity.document[it]).join("-");
@@ -299,7 +299,7 @@ impl Matcher<'_, '_, '_> {
                 }
             }
         } else if line.kind() != ListKind::Roster {
-            self.batch.warn(line, "added, although no roster has this person");
+            self.batch.warn(line, texts::added_without_roster());
         }
         let listed = std::mem::take(&mut described.identity);
         described.identity = Identity { email: listed.email.clone(), ..Identity::default() };
@@ -323,29 +323,28 @@ impl Matcher<'_, '_, '_> {
             );
             is_alike && cluster.is_forgotten(&it.key)
         });
-        let evidence = "a forgotten person of this age or home";
         let candidates: Vec<_> = found
             .map(|(_, it)| Candidate {
                 key: it.key.clone(),
                 probability: 0.5,
-                evidence: evidence.to_owned(),
+                evidence: evidence::like_forgotten_person(),
             })
             .collect();
         let is_open = !candidates.is_empty() && cluster.decision(&self.review_id(at)).is_none();
         if is_open {
-            self.hold(at, RESEMBLES, candidates);
+            self.hold(at, texts::row_resembles_person(), candidates);
         }
         is_open
     }
 
     /// Why a line that matches nobody adds nobody.
-    fn obstacle(&self, at: usize, key: &str) -> Option<String> {
+    fn obstacle(&self, at: usize, key: &str) -> Option<Text> {
         let entry = &self.entries[at];
         let (identity, is_valid) = (&entry.described.identity, entry.described.has_valid_number);
         let is_erased =
             |number| self.is_erased(&self.world.cluster.key_of(&Document::Citizen(number)));
         if self.is_erased(key) || (!is_valid && corrections(&identity.document).any(is_erased)) {
-            return Some(ERASED.to_owned());
+            return Some(texts::row_of_erased_person());
         }
         let fault = numbers::fault(&self.entries[at]);
         let has_no_trace =
@@ -354,13 +353,11 @@ impl Matcher<'_, '_, '_> {
             && CitizenNumber::parse(&identity.document).err()
                 != Some(schema::identity::NumberError::CheckDigit);
         if !entry.may_add_person(self.world.awaits_roster) {
-            Some(format!(
-                "matches no known person{fault}: import the roster first and this list again, or correct name and number"
-            ))
+            Some(texts::row_matches_nobody(fault))
         } else if !is_valid && (identity.name.is_empty() || identity.name.contains('*')) {
-            Some(format!("a new person needs a full name or a valid number{fault}"))
+            Some(texts::new_person_needs_name(fault))
         } else if !is_valid && identity.birth.is_empty() && (has_no_trace || is_garbled) {
-            Some(format!("a new person needs a valid number or a day of birth{fault}"))
+            Some(texts::new_person_needs_birth(fault))
         } else {
             entry.error.clone()
         }
@@ -370,18 +367,16 @@ impl Matcher<'_, '_, '_> {
         let line = self.entries[at].line;
         if let Some(reason) = self.entries[at].error.take() {
             self.world.mention(person, line, self.batch);
-            return self.reject(at, &reason);
+            return self.reject(at, reason);
         }
         let first = *self.firsts.entry(person).or_insert(at);
         if first != at && line.kind() != ListKind::Table {
             if let Some(what) = self.difference(first, at) {
                 let reason = self.batch.contradiction(self.entries[first].line, line, what);
-                return self.reject(at, &reason);
+                return self.reject(at, reason);
             }
-            self.batch.warn(
-                line,
-                &format!("the same person as {}", self.entries[first].line.name_for(line)),
-            );
+            self.batch
+                .warn(line, texts::row_repeats_person(self.entries[first].line.name_for(line)));
             self.entries[at].is_repeat = true;
             if self.entries[first].home.is_none() {
                 self.entries[first].home = self.entries[at].home;
@@ -395,13 +390,13 @@ impl Matcher<'_, '_, '_> {
             if !self.world.people.all[person].described.identity.bank_account.is_empty() {
                 self.entries[at].described.identity.clear_account();
             }
-            self.batch.warn(line, "a later roster has this person, so this one only fills gaps");
+            self.batch.warn(line, texts::later_roster_has_person());
         }
         let (listed, known) =
             (&self.entries[at].described, &self.world.people.all[person].described.identity);
         let names = [&listed.identity.name, &known.name];
         if names[0] != names[1] && names.iter().all(|it| !it.is_empty() && !it.contains('*')) {
-            self.batch.warn(line, "the person is known under another spelling of the name");
+            self.batch.warn(line, texts::name_respelled());
         }
         let (account, former) = (&listed.identity.bank_account, known.bank_account.clone());
         let is_closed = known.closed_accounts.contains(account);
@@ -411,14 +406,11 @@ impl Matcher<'_, '_, '_> {
         self.world.people.learn(person, listed, corrects, list, source);
         let now = &self.world.people.all[person].described.identity.bank_account;
         if is_closed {
-            self.batch.warn(line, "left out an account that the bank has reported closed");
+            self.batch.warn(line, texts::closed_account_left_out());
         } else if !account.is_empty() && account != now {
-            self.batch.warn(
-                line,
-                "left out bank_account, since what staff have recorded later stays in force",
-            );
+            self.batch.warn(line, texts::recorded_account_stays());
         } else if !former.is_empty() && former != *now {
-            self.batch.warn(line, "replaces the person's bank account");
+            self.batch.warn(line, texts::row_replaces_account());
         }
     }
 
@@ -441,7 +433,7 @@ impl Matcher<'_, '_, '_> {
         }
     }
 
-    fn hold(&mut self, at: usize, reason: &str, mut candidates: Vec<Candidate>) {
+    fn hold(&mut self, at: usize, reason: Text, mut candidates: Vec<Candidate>) {
         let (line, mut keys) = (self.entries[at].line, HashSet::new());
         candidates.retain(|it| keys.insert(it.key.clone()));
         for person in
@@ -451,20 +443,15 @@ impl Matcher<'_, '_, '_> {
         }
         self.doubts.insert(at, candidates.clone());
         if let Some(reason) = self.entries[at].error.take() {
-            return self.reject(at, &reason);
+            return self.reject(at, reason);
         }
         let identity = &self.entries[at].described.identity;
         let subject =
             format!("{} {}", mask_name(&identity.name), mask_document(&identity.document))
                 .trim()
                 .to_owned();
-        let review = Review {
-            id: self.review_id(at),
-            source: line.at,
-            subject,
-            reason: reason.to_owned(),
-            candidates,
-        };
+        let review =
+            Review { id: self.review_id(at), source: line.at, subject, reason, candidates };
         self.batch.of(line).reviews.push(review);
         self.entries[at].outcome = Outcome::Dropped;
     }
@@ -479,7 +466,7 @@ impl Matcher<'_, '_, '_> {
         }
     }
 
-    fn reject(&mut self, at: usize, reason: &str) {
+    fn reject(&mut self, at: usize, reason: Text) {
         self.batch.reject(self.entries[at].line, reason);
         self.entries[at].outcome = Outcome::Dropped;
     }

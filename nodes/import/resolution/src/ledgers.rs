@@ -4,7 +4,9 @@ use crate::World;
 use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::list::{Line, code};
+use crate::texts;
 use recognition::{Field, Standing, Target};
+use schema::Text;
 use schema::Zone;
 use schema::calendar::Day;
 use schema::table::Cell;
@@ -12,8 +14,8 @@ use schema::table::Cell;
 pub(crate) fn complete(
     world: &World<'_>,
     entry: &mut Entry<'_>,
-    warnings: &mut Vec<String>,
-) -> Result<(), String> {
+    warnings: &mut Vec<Text>,
+) -> Result<(), Text> {
     let line = entry.line;
     let Some(table) = line.list.register().filter(|_| line.list.plan.table.is_some()) else {
         return Ok(());
@@ -24,7 +26,7 @@ pub(crate) fn complete(
         match world.regions.organisation_named(name) {
             Some(key) => record.set("org_id", Cell::text(key)),
             None if table.name == "org_month" => record.set("org_id", Cell::text(name)),
-            None => warnings.push(format!("left out the unknown provider {name}: import the organisations, and then this list again")),
+            None => warnings.push(texts::provider_left_out(name)),
         }
     }
     match table.name {
@@ -42,7 +44,7 @@ pub(crate) fn complete(
                 && !stated.is_empty()
                 && policies.iter().all(|it| it.0 != stated)
             {
-                warnings.push(format!("no policy has the id or name {stated}"));
+                warnings.push(texts::listed_policy_unknown(stated));
             }
         }
         _ => {}
@@ -67,7 +69,7 @@ fn complete_application(
     world: &World<'_>,
     line: Line<'_>,
     record: &mut Record,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     if let Some(id) = named_policy(world, line, record.text("policy_id")) {
         record.set("policy_id", Cell::text(id));
     }

@@ -1,5 +1,6 @@
 //! Turns the lists of an office into register rows, identities and reviews.
 
+mod address_texts;
 mod batch;
 mod cluster;
 mod contacts;
@@ -7,6 +8,7 @@ mod coordinates;
 mod devices;
 mod door;
 mod entry;
+mod evidence;
 mod homes;
 mod households;
 mod identify;
@@ -23,10 +25,12 @@ mod states;
 mod stops;
 #[cfg(test)]
 mod tests;
+mod texts;
 mod wearers;
 
 pub use cluster::{Cluster, Decision};
 pub use door::{Door, corrected_door};
+pub use evidence::{evidence_parts, is_agreement};
 pub use ledgers::{period_columns, period_of};
 pub use moves::{AddressChange, NewHome, address_change, find_home};
 pub use output::{Candidate, Remark, Resolved, Review, Row, TableRows};
@@ -157,14 +161,14 @@ impl<'c> World<'c> {
             };
             match outcome {
                 Ok(()) => taken = Some(line),
-                Err(reason) => batch.reject(line, &reason),
+                Err(reason) => batch.reject(line, reason),
             }
         }
         if let Some(line) = taken.filter(|_| is_last) {
             self.load();
             for records in self.homes.adopted(self.cluster) {
                 if let Err(reason) = batch.write(line, records) {
-                    batch.warn(line, &reason);
+                    batch.warn(line, reason);
                 }
             }
         }
@@ -193,17 +197,12 @@ impl<'c> World<'c> {
             entries.iter().find(|it| it.line.kind() == ListKind::Roster && it.person().is_some())
         {
             if self.regions.gazetteer.is_empty() {
-                batch.warn(
-                    entry.line,
-                    "all rows: no home has a community until the divisions are imported",
-                );
+                batch.warn(entry.line, texts::divisions_missing());
             } else if entry.line.list.may_give_registration {
                 let note = if entry.line.list.plan.is_registration_open {
-                    "all rows: the place of registration (户籍) stays unknown, and policies cannot decide on it; \
-                    --answer registration=community takes the community for it, and =unknown does not"
+                    texts::registration_unknown()
                 } else {
-                    "all rows: the community counts as the place of registration (户籍) where none is known; \
-                    --answer registration=unknown turns that off"
+                    texts::registration_assumed()
                 };
                 batch.warn(entry.line, note);
             }
@@ -226,7 +225,7 @@ impl<'c> World<'c> {
                 None => Ok(()),
             };
             if let Err(reason) = checked.and_then(|()| rows::write(self, entry, batch)) {
-                batch.reject(line, &reason);
+                batch.reject(line, reason);
                 if let Some(person) = person {
                     self.mention(person, line, batch);
                 }
@@ -293,7 +292,7 @@ impl<'c> World<'c> {
             && let Some(listed) = entry.unsettled.take()
             && listed.is_misspelling_of(known)
         {
-            batch.warn(entry.line, &format!("{} is taken for {}", listed.estate(), known.estate()));
+            batch.warn(entry.line, texts::estate_taken_for(listed.estate(), known.estate()));
         }
     }
 

@@ -1,8 +1,10 @@
 //! Reads the cells of a source table by its plan.
 
 use crate::batch::Record;
+use crate::texts;
 use formats::{Factor, FeedReading, Numbering};
 use recognition::{Conversion, Field, ListKind, Plan, SourceTable, Target};
+use schema::Text;
 use schema::calendar::Day;
 use schema::identity::scrub;
 use schema::table::{Cell, Table};
@@ -33,7 +35,7 @@ struct Column<'a> {
     conversion: Option<Conversion>,
     /// Empty unless the column has a closed list.
     meanings: Vec<&'static str>,
-    converted: BTreeMap<&'a str, Result<Cell, String>>,
+    converted: BTreeMap<&'a str, Result<Cell, Text>>,
 }
 
 pub(crate) struct List<'a> {
@@ -71,7 +73,7 @@ impl<'a> List<'a> {
             sources.entry(&constant.target).or_default().constant = &constant.value;
         }
         let (mut fields, mut contacts, mut columns) =
-            (vec![None; Field::NAMES.len()], BTreeSet::new(), Vec::new());
+            (vec![None; Field::WORDS.len()], BTreeSet::new(), Vec::new());
         for (target, &source) in &sources {
             match target {
                 Target::Field(field) => fields[*field as usize] = Some(source),
@@ -183,9 +185,7 @@ impl<'a> Column<'a> {
         }
         for text in texts {
             let cell = match numbering.refusal(&line(text)) {
-                Some(_) => Err(format!(
-                    "{name} {text}: the list numbers its levels differently; write them in words"
-                )),
+                Some(_) => Err(texts::levels_numbered_differently(name, text)),
                 None => self.convert(text, zone),
             };
             self.converted.insert(text, cell);
@@ -193,7 +193,7 @@ impl<'a> Column<'a> {
         self
     }
 
-    fn convert(&self, text: &str, zone: &Zone) -> Result<Cell, String> {
+    fn convert(&self, text: &str, zone: &Zone) -> Result<Cell, Text> {
         let (table, name) = (self.table.name, self.table.columns[self.at].name);
         let keyword = Target::column(table, name).keyword_in(text);
         let text = keyword.filter(|_| code(table, name, text).is_none()).unwrap_or(text);
@@ -261,7 +261,7 @@ impl<'a> Line<'a> {
     }
 
     /// A text as a register's column would hold it.
-    pub(crate) fn convert(self, table: &str, column: &str, text: &str) -> Result<Cell, String> {
+    pub(crate) fn convert(self, table: &str, column: &str, text: &str) -> Result<Cell, Text> {
         match civil::table(table).and_then(|it| Some((it, it.position(column)?))) {
             Some((table, at)) if !text.is_empty() => {
                 formats::cell::cell_of(table, at, &Value::from(text), self.list.zone)
@@ -271,7 +271,7 @@ impl<'a> Line<'a> {
     }
 
     /// A field's day, counted from 1970. A month stands for its first day.
-    pub(crate) fn day(self, field: Field) -> Result<Option<i32>, String> {
+    pub(crate) fn day(self, field: Field) -> Result<Option<i32>, Text> {
         let text = self.field(field);
         let of_month = |error| match self.convert("org_month", "ym", text) {
             Ok(Cell::Text(month)) => self.convert("tag", "to", &format!("{month}-01")),
@@ -285,7 +285,7 @@ impl<'a> Line<'a> {
     }
 
     /// The register columns that the line fills, by table.
-    pub(crate) fn records(self, warnings: &mut Vec<String>) -> Result<Vec<Record>, String> {
+    pub(crate) fn records(self, warnings: &mut Vec<Text>) -> Result<Vec<Record>, Text> {
         let mut records: Vec<Record> = Vec::new();
         for column in &self.list.columns {
             let text = column.source.read(self.cells());
@@ -296,7 +296,7 @@ impl<'a> Line<'a> {
                 Ok(cell) => Record::among(&mut records, column.table.name)
                     .set(column.table.columns[column.at].name, cell),
                 Err(reason) if column.is_detail(self.kind()) => {
-                    warnings.push(format!("left out {reason}"));
+                    warnings.push(texts::value_left_out(reason));
                 }
                 Err(reason) => return Err(reason),
             }
@@ -315,11 +315,7 @@ impl<'a> Line<'a> {
     }
 
     /// Turns a word that is none of its column's meanings into a question. An application's state has more words.
-    fn check_meaning(
-        self,
-        column: &Column<'_>,
-        cell: Result<Cell, String>,
-    ) -> Result<Cell, String> {
+    fn check_meaning(self, column: &Column<'_>, cell: Result<Cell, Text>) -> Result<Cell, Text> {
         let (table, name) = (column.table.name, column.table.columns[column.at].name);
         let Some(at) = column.source.cell.filter(|_| !column.meanings.is_empty()) else {
             return cell;
@@ -335,13 +331,10 @@ impl<'a> Line<'a> {
     }
 
     /// Notes that the word in a cell is not understood, and returns the reason for leaving it out.
-    pub(crate) fn ask(self, at: usize, meanings: &[&'static str]) -> String {
+    pub(crate) fn ask(self, at: usize, meanings: &[&'static str]) -> Text {
         let heading = &self.list.plan.columns[at].heading;
         let word = scrub(&format!("{:.WORD_LETTERS_MAX$}", self.cells()[at]));
-        let reason = format!(
-            "{heading} says {word}, which is not understood: add --answer '{heading}:{word}=WORD' with one of {}",
-            meanings.join(", ")
-        );
+        let reason = texts::word_not_understood(heading, &word, meanings.join(", "));
         self.list.asked.borrow_mut().insert(self.at);
         let mut words = self.list.new_words.borrow_mut();
         if words.len() < NEW_WORDS_MAX {
@@ -378,12 +371,12 @@ impl<'a> Line<'a> {
     }
 
     /// How a remark about `other` refers to this line.
-    pub(crate) fn name_for(self, other: Self) -> String {
+    pub(crate) fn name_for(self, other: Self) -> Text {
         let number = self.list.table.rows[self.at].line;
         if self.list.position == other.list.position {
-            format!("line {number}")
+            texts::line_of_list(number)
         } else {
-            format!("line {number} of {}", self.list.table.name())
+            texts::line_of_table(number, self.list.table.name())
         }
     }
 }

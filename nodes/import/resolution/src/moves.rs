@@ -1,9 +1,11 @@
 //! Moves and handovers that staff record: finds the new home, and keeps a list's unchanged line from undoing them.
 
+use crate::address_texts;
 use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::homes::{Homes, detail, stored_address, without_long_numbers};
 use crate::regions::Regions;
+use crate::texts;
 use crate::{Cluster, World, wearers};
 use address::{Address, CHARS_MAX, Premises};
 use recognition::ListKind;
@@ -20,7 +22,11 @@ pub struct NewHome {
 }
 
 /// Finds or describes the home at an address. A home without a number is a new one, whose key comes from `resident`.
-pub fn find_home(cluster: &dyn Cluster, text: &str, resident: &str) -> Result<NewHome, String> {
+pub fn find_home(
+    cluster: &dyn Cluster,
+    text: &str,
+    resident: &str,
+) -> Result<NewHome, schema::Text> {
     if let Some(dwelling) = crate::door::dwelling_by_building(cluster, text) {
         return Ok(NewHome { dwelling, address: text.to_owned(), rows: Vec::new() });
     }
@@ -31,16 +37,13 @@ pub fn find_home(cluster: &dyn Cluster, text: &str, resident: &str) -> Result<Ne
     let home = match homes.settle(cluster, &address, true) {
         Some(home) => home,
         None if address.premises == Premises::default() || homes.index.find(&address).len() > 1 => {
-            return Err(
-                "the address does not name one home: give the community, the building and the door"
-                    .to_owned(),
-            );
+            return Err(address_texts::address_names_no_home());
         }
         None => homes.add_unlocated(cluster, resident, &address),
     };
     let (dwelling, found) = (homes.all[home].key.clone(), homes.index.address(home).clone());
     if found.area.code.is_empty() && !gazetteer.is_empty() {
-        return Err("the address names no single known community: add the street and the community, or record that the person left the district".to_owned());
+        return Err(address_texts::address_names_no_community());
     }
     let mut records = Vec::new();
     if !homes.all[home].exists {
@@ -98,7 +101,7 @@ pub(crate) fn has_former_home(
     let former = world.cluster.former_homes(&world.people.all[person].key, &line.list.plan.name);
     let is_former = former.iter().any(|it| is_at(world, entry, it) == Some(true));
     if is_former {
-        batch.warn(line, "staff have recorded a move from this address, which stays in force");
+        batch.warn(line, texts::recorded_move_stays());
     }
     is_former || (!former.is_empty() && entry.address(&world.homes).is_none())
 }
@@ -142,10 +145,7 @@ pub(crate) fn keep_handover(
     entry.keeps_place = *listed != [dwelling, stored.text(WEARER)];
     if entry.keeps_place {
         batch.mention(line, "device", id);
-        batch.warn(
-            line,
-            &format!("staff have moved device {id} or handed it on since, which stays in force"),
-        );
+        batch.warn(line, texts::recorded_handover_stays(id));
     }
     entry.keeps_place
 }

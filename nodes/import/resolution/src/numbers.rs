@@ -1,21 +1,21 @@
 //! Citizen numbers that were mistyped, or that the police have replaced.
 
-use crate::Candidate;
 use crate::entry::Entry;
 use crate::people::People;
+use crate::texts;
+use crate::{Candidate, evidence};
 use recognition::Field;
+use schema::Text;
 use schema::identity::{CitizenNumber, Document, Identity};
 use std::collections::HashMap;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// What is wrong with a line's number, in brackets; empty if nothing is.
-pub(crate) fn fault(entry: &Entry<'_>) -> String {
+pub(crate) fn fault(entry: &Entry<'_>) -> Text {
     match entry.line.first_of(&[Field::Number, Field::DisabilityNumber]) {
-        typed if typed.is_empty() || entry.described.has_valid_number => String::new(),
-        typed if formats::is_rounded(typed) => {
-            " (Excel has rounded the number: make its column text)".to_owned()
-        }
-        typed => Document::parse(typed).err().map_or_default(|error| format!(" ({error})")),
+        typed if typed.is_empty() || entry.described.has_valid_number => Text::default(),
+        typed if formats::is_rounded(typed) => texts::number_fault(texts::number_rounded()),
+        typed => Document::parse(typed).err().map_or_default(texts::number_fault),
     }
 }
 
@@ -63,12 +63,12 @@ impl Lookalikes {
     /// Whom a line with a new valid number may describe.
     pub(crate) fn find(&self, people: &People, entry: &Entry<'_>) -> Option<Candidate> {
         let known = hashes(&entry.described.identity, entry.home).find_map(|it| self.0.get(&it))?;
-        let (key, evidence) =
-            (people.all[*known].key.clone(), "same name, same home or account, different number");
+        let parts =
+            [evidence::same_name, evidence::same_home_or_account, evidence::different_number];
         entry.described.has_valid_number.then(|| Candidate {
-            key,
+            key: people.all[*known].key.clone(),
             probability: 0.5,
-            evidence: evidence.to_owned(),
+            evidence: Text::join(parts.map(|part| part()), ", "),
         })
     }
 }

@@ -1,5 +1,6 @@
 //! What an import would change.
 
+use schema::Text;
 use schema::identity::Identity;
 use schema::table::Table;
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,7 +64,7 @@ pub struct Review {
     pub source: usize,
     /// The masked name and number.
     pub subject: String,
-    pub reason: String,
+    pub reason: Text,
     /// The most probable first.
     pub candidates: Vec<Candidate>,
 }
@@ -72,12 +73,12 @@ pub struct Review {
 pub struct Candidate {
     pub key: String,
     pub probability: f64,
-    pub evidence: String,
+    pub evidence: Text,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remark {
     /// The index of the source row.
     pub source: usize,
-    pub reason: String,
+    pub reason: Text,
 }

@@ -4,6 +4,7 @@ use crate::World;
 use crate::batch::{Batch, Record, RowId, row_id};
 use crate::entry::Entry;
 use crate::list::Line;
+use crate::texts;
 use recognition::{Field, Target};
 use schema::civil;
 use schema::table::Cell;
@@ -123,7 +124,7 @@ pub(crate) fn derive(
         unread.map(|it| it.0.as_str()).chain([line.field(Field::Organisation)]).collect();
     let exact = world.cluster.pseudonym("r", &[plain.clone(), unread.join("|")].concat());
     if let Some(key) = batch.keys.lines.get(&exact).cloned() {
-        batch.warn(line, "an earlier row is the same, and both are one record");
+        batch.warn(line, texts::row_repeats_record());
         return key;
     }
     let is_dated = record
@@ -134,7 +135,7 @@ pub(crate) fn derive(
     let columns = &line.list.plan.key;
     let earlier = batch.keys.earlier(columns, record).map(|(id, is_changed)| {
         if is_changed && record.table == "subsidy" {
-            batch.warn(line, "it replaces an earlier payment of this person, benefit and month; for a further payment, give the rows ids");
+            batch.warn(line, texts::row_replaces_payment());
         }
         id
     });

@@ -3,8 +3,10 @@
 use crate::Cluster;
 use crate::batch::{Batch, Record};
 use crate::list::Line;
+use crate::texts;
 use address::{Address, Gazetteer, Region};
 use recognition::Field;
+use schema::Text;
 use schema::dictionary::plain;
 use schema::geo::{self, Datum};
 use schema::table::Cell;
@@ -19,28 +21,26 @@ fn level(code: &str) -> usize {
     1 + LEVELS[..4].iter().filter(|it| it.0 < digits).count()
 }
 
-fn full_code(line: Line<'_>, text: &str) -> Result<String, String> {
+fn full_code(line: Line<'_>, text: &str) -> Result<String, Text> {
     match line.convert("region", "code12", text)? {
         Cell::Text(code) if code.len() == 12 && code.bytes().all(|it| it.is_ascii_digit()) => {
             Ok(code)
         }
-        _ => Err("a region's code has 2, 4, 6, 9 or 12 digits".to_owned()),
+        _ => Err(texts::region_code_invalid()),
     }
 }
 
-fn datum(line: Line<'_>) -> Result<Datum, String> {
+fn datum(line: Line<'_>) -> Result<Datum, Text> {
     let stated = Some(line.field(Field::Datum)).filter(|it| !it.is_empty()).or(line
         .list
         .plan
         .datum
         .as_deref());
-    stated
-        .map_or(Some(Datum::default()), Datum::parse)
-        .ok_or_else(|| "write the datum as WGS 84, GCJ-02 or BD-09".to_owned())
+    stated.map_or(Some(Datum::default()), Datum::parse).ok_or_else(texts::datum_invalid)
 }
 
 /// Sets `lon` and `lat` in WGS 84, if the line has coordinates.
-pub(crate) fn locate(line: Line<'_>, record: &mut Record) -> Result<(), String> {
+pub(crate) fn locate(line: Line<'_>, record: &mut Record) -> Result<(), Text> {
     let text = plain(
         &[Field::Longitude, Field::Latitude, Field::Coordinates].map(|it| line.field(it)).join(" "),
     );
@@ -51,7 +51,7 @@ pub(crate) fn locate(line: Line<'_>, record: &mut Record) -> Result<(), String> 
         // Systems write zeros for a place that was never located.
         [] | [0.0, 0.0] => return Ok(()),
         [lon, lat, ..] | [lat, lon] if lon.abs() <= 180.0 && lat.abs() <= 90.0 => (lon, lat),
-        _ => return Err("write longitude and latitude in degrees, as 120.26 and 30.18".to_owned()),
+        _ => return Err(texts::degrees_invalid()),
     };
     let (lon, lat) = datum(line)?.to_wgs84(lon, lat);
     record.set("lon", Cell::Real(lon));
@@ -116,7 +116,7 @@ impl Regions {
         line: Line<'a>,
         mut records: Vec<Record>,
         batch: &mut Batch<'a>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Text> {
         let code = full_code(line, line.field(Field::RegionCode))?;
         let (level, known) = (level(&code), self.gazetteer.region(&code));
         let stated = line.field(Field::ParentCode);
@@ -125,7 +125,7 @@ impl Regions {
             _ => Some(
                 self.code(line, stated)
                     .filter(|it| *it != code)
-                    .ok_or("the parent is no other region")?,
+                    .ok_or_else(texts::parent_region_invalid)?,
             ),
         };
         let by_digits =
@@ -140,7 +140,7 @@ impl Regions {
         region.set("code12", Cell::text(&code));
         region.fill("name", Cell::text(line.field(Field::RegionName)));
         region.fill("name", known.map_or(Cell::Null, |it| Cell::text(&it.name)));
-        region.get("name").ok_or("the region has no name")?;
+        region.get("name").ok_or_else(texts::region_without_name)?;
         region.fill("parent", parent.map_or(Cell::Null, Cell::Text));
         region.fill("level1_5", Cell::Int(level as i64));
         region.fill("type", Cell::text(LEVELS[level - 1].1));
@@ -157,11 +157,9 @@ impl Regions {
         Ok(())
     }
 
-    pub(crate) fn outline(&self, line: Line<'_>) -> Result<Record, String> {
+    pub(crate) fn outline(&self, line: Line<'_>) -> Result<Record, Text> {
         let code = self.code(line, line.first_of(&[Field::RegionCode, Field::RegionName]));
-        let code = code.ok_or(
-            "the outline names no single region: give its code, or import the divisions first",
-        )?;
+        let code = code.ok_or_else(texts::outline_without_region)?;
         let outline = geo::outline(line.field(Field::Outline), datum(line)?)
             .map_err(|error| error.to_string())?;
         Ok(Record::new("region_outline", &[("code12", &code), ("geojson", &outline)]))
@@ -174,15 +172,12 @@ impl Regions {
         line: Line<'_>,
         records: &mut Vec<Record>,
         batch: &mut Batch<'_>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Text> {
         let address = crate::homes::address_of(line, &self.gazetteer)?.unwrap_or_default();
         let street = self.smallest(&address).filter(|it| it.level >= 4);
         let street = street.map_or("", |it| if it.level == 5 { &it.parent } else { &it.code });
         if street.is_empty() && !line.first_of(&[Field::Street, Field::Community]).is_empty() {
-            batch.warn(
-                line,
-                "the street is unknown: import the divisions, and then this list again",
-            );
+            batch.warn(line, texts::listed_street_unknown());
         }
         let organisation = Record::among(records, "organisation");
         organisation.fill("street", Cell::text(street));
@@ -197,7 +192,7 @@ impl Regions {
             );
             organisation.fill("org_id", Cell::Text(key));
         }
-        let key = organisation.get("org_id").ok_or("the organisation has no name")?.clone();
+        let key = organisation.get("org_id").ok_or_else(texts::organisation_without_name)?.clone();
         let organisation = organisation.clone();
         let place = Record::among(records, "organisation_place");
         place.set("org_id", key);

@@ -6,8 +6,10 @@ use crate::entry::Entry;
 use crate::list::Line;
 use crate::people::{Status, is_assistance};
 use crate::states::Effect;
+use crate::texts;
 use address::Address;
 use recognition::{Field, ListKind};
+use schema::Text;
 use schema::identity::{mask_document, mask_name};
 use schema::table::{Cell, ColumnType, Table};
 use schema::{civil, dictionary};
@@ -22,7 +24,7 @@ pub(crate) fn site_records(
     world: &World<'_>,
     line: Line<'_>,
     keys: Keys<'_>,
-) -> Result<Vec<Record>, String> {
+) -> Result<Vec<Record>, Text> {
     let mut records = Vec::new();
     for (name, mut texts) in line.site_texts() {
         let table = world
@@ -37,7 +39,7 @@ pub(crate) fn site_records(
             subject = stated
                 .map_or_else(|| Ok(keys(column)), |key| reference(world, line, about, key))?;
             if subject.is_empty() && (table.is_own() || !texts.is_empty()) {
-                return Err(format!("the row names no known {}: import that first", about.name));
+                return Err(texts::row_reference_unknown(about.name));
             }
         }
         let rows = formats::site::rows(table, &subject, &texts, line.list.zone)?;
@@ -47,12 +49,7 @@ pub(crate) fn site_records(
 }
 
 /// The key that a list's own reference means.
-fn reference(
-    world: &World<'_>,
-    line: Line<'_>,
-    table: &Table,
-    text: &str,
-) -> Result<String, String> {
+fn reference(world: &World<'_>, line: Line<'_>, table: &Table, text: &str) -> Result<String, Text> {
     let exists = || world.has_row(table.name, text);
     let key = match table.name {
         "resident" => {
@@ -63,15 +60,11 @@ fn reference(
         "dwelling" | "household" | "building" if !exists() => None,
         _ => Some(text.to_owned()),
     };
-    key.ok_or_else(|| format!("the row names no known {}: import that first", table.name))
+    key.ok_or_else(|| texts::row_reference_unknown(table.name))
 }
 
 /// Checks the references that the list itself states.
-fn resolve_references(
-    world: &World<'_>,
-    line: Line<'_>,
-    record: &mut Record,
-) -> Result<(), String> {
+fn resolve_references(world: &World<'_>, line: Line<'_>, record: &mut Record) -> Result<(), Text> {
     let Some(table) = civil::table(record.table) else { return Ok(()) };
     for (column, cell) in &mut record.values {
         let referenced =
@@ -95,7 +88,7 @@ pub(crate) fn read<'a>(world: &World<'_>, line: Line<'a>, batch: &mut Batch<'a>)
             entry.records.iter_mut().find_map(|it| resolve_references(world, line, it).err());
     }
     for warning in warnings {
-        batch.warn(line, &warning);
+        batch.warn(line, warning);
     }
     entry
 }
@@ -104,7 +97,7 @@ pub(crate) fn write<'a>(
     world: &mut World<'_>,
     mut entry: Entry<'a>,
     batch: &mut Batch<'a>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let (line, person, cluster) = (entry.line, entry.person(), world.cluster);
     let mut records = std::mem::take(&mut entry.records);
     if let Some(table) = line.list.register() {
@@ -123,22 +116,19 @@ pub(crate) fn write<'a>(
         world.homes.complete(cluster, line, home, &mut records)?;
     } else if person.is_some() && line.kind() != ListKind::Table {
         for record in records.extract_if(.., |it| matches!(it.table, "dwelling" | "building")) {
-            batch.warn(
-                line,
-                &format!("left out the values of {}, since the person has no home", record.table),
-            );
+            batch.warn(line, texts::home_values_left_out(record.table));
         }
     }
     if !line.field(Field::Grid).is_empty()
         && !entry.keeps_place
         && records.iter().all(|it| it.table != "grid")
     {
-        batch.warn(line, "left out the grid, since the community is unknown");
+        batch.warn(line, texts::grid_left_out());
     }
     if let Some(person) = person {
         add_person(world, &entry, person, &mut records, batch)?;
     } else if !line.list.contacts.is_empty() {
-        batch.warn(line, "left out the contacts, since the row names no known person");
+        batch.warn(line, texts::contacts_left_out());
     }
     if person.is_none() && line.kind() != ListKind::Table {
         records.retain(|it| it.table != "listed_amount");
@@ -181,7 +171,7 @@ fn withdraw<'a>(
     line: Line<'a>,
     record: Option<&Record>,
     batch: &mut Batch<'a>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let stored = record.zip(line.list.register()).and_then(|(record, table)| {
         let key = [(table.columns[0].name, record.text(table.columns[0].name))];
         let is_known =
@@ -201,7 +191,7 @@ fn add_keys(
     (person, home): (Option<usize>, Option<usize>),
     records: &mut Vec<Record>,
     batch: &mut Batch<'_>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let (person, home) =
         (person.map(|it| &world.people.all[it]), home.map(|it| &world.homes.all[it]));
     let register = line.list.register().map(|it| it.name);
@@ -225,7 +215,7 @@ fn add_keys(
             .to_owned()
     };
     if person.is_none() && world.cluster.is_erased(&keys("resident_key")) {
-        return Err(crate::identify::ERASED.to_owned());
+        return Err(texts::row_of_erased_person());
     }
     for record in records.iter_mut() {
         let Some(table) = civil::table(record.table) else { continue };
@@ -246,7 +236,7 @@ fn add_keys(
                     Cell::Text(crate::record_keys::derive(world, line, record, batch))
                 }
                 _ if column.name == "ver" => Cell::Int(1),
-                _ => return Err(format!("the row gives no {}.{}", table.name, column.name)),
+                _ => return Err(texts::row_lacks_key(format!("{}.{}", table.name, column.name))),
             };
             record.set(column.name, cell);
         }
@@ -282,11 +272,11 @@ fn registration(
     let names_other =
         !area.district.is_empty() || stated.contains(['省', '市']) && !area.street.is_empty();
     if region.is_none() && names_other && !gazetteer.is_empty() {
-        batch.warn(line, "the registered address is in no known region, so the person counts as registered elsewhere");
+        batch.warn(line, texts::registered_elsewhere_assumed());
         return Some(Cell::text(ELSEWHERE));
     }
     if region.is_none() && !stated.is_empty() {
-        batch.warn(line, "the registered address is in no known region");
+        batch.warn(line, texts::registered_address_unknown());
     }
     region.map(|it| Cell::text(&it.code))
 }
@@ -298,7 +288,7 @@ fn replace_registration(
     at: usize,
     code: &str,
     batch: &mut Batch<'_>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let community = world.people.home_of(at).map(|it| &world.homes.index.address(it).area.code);
     let person = &mut world.people.all[at];
     if !code.is_empty() && person.registration != code {
@@ -335,7 +325,7 @@ fn add_person(
     at: usize,
     records: &mut Vec<Record>,
     batch: &mut Batch<'_>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let (line, is_roster) = (entry.line, entry.line.kind() == ListKind::Roster);
     if line.kind() == ListKind::Deaths {
         add_death(world, at, Record::among(records, "death_case"))?;
@@ -349,7 +339,7 @@ fn add_person(
     if person.status == Status::Dead && Status::of(resident) != Status::Dead {
         resident.set("status", Cell::Null);
         if line.kind() <= ListKind::Disability {
-            batch.warn(line, "the person is known to have died, and stays dead");
+            batch.warn(line, texts::person_stays_dead());
         }
     } else if resident.get("status").or(resident.get("death_date")).is_some() {
         person.status = Status::of(resident);
@@ -413,10 +403,10 @@ fn add_contacts(
 }
 
 /// A person has one case. Funeral homes number theirs anew each year, which must not revive anybody.
-fn add_death(world: &mut World<'_>, person: usize, case: &mut Record) -> Result<(), String> {
+fn add_death(world: &mut World<'_>, person: usize, case: &mut Record) -> Result<(), Text> {
     if matches!((case.get("died"), case.get("cremated")), (Some(Cell::Date(died)), Some(Cell::Date(cremated))) if cremated < died)
     {
-        return Err("the cremation is before the death".to_owned());
+        return Err(texts::cremation_before_death());
     }
     let (cluster, stated, key) =
         (world.cluster, case.text("case_id"), &world.people.all[person].key);

@@ -4,8 +4,10 @@ use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::list::{Line, List};
 use crate::people::Status;
+use crate::texts;
 use address::Address;
 use recognition::{Field, ListKind, Standing, Target, Unread};
+use schema::Text;
 use schema::table::Cell;
 use std::collections::{BTreeMap, HashMap};
 
@@ -74,7 +76,7 @@ fn standing(line: Line<'_>, field: Field) -> Option<Standing> {
 }
 
 /// Asks what the word in a field means.
-fn ask(line: Line<'_>, field: Field) -> String {
+fn ask(line: Line<'_>, field: Field) -> Text {
     let meanings: &[&str] = match line.kind() {
         ListKind::Deaths => &["死亡", "健在"],
         ListKind::Departures => &["迁出", "健在"],
@@ -101,16 +103,15 @@ pub(crate) fn stays_in_district(world: &crate::World<'_>, line: Line<'_>) -> boo
 }
 
 /// Sets the entry's effect, and the death or departure that its state or reason names.
-pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
+pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), Text> {
     use Standing::{Alive, Confirmed, Dead, Denied, Ended, Moved, Running};
-    const CONTRADICTS: &str = "the row's state and its date contradict each other";
     let (line, kind) = (entry.line, entry.line.kind());
     if let Some((at, targets)) = line.list.doubts.get(&line.at) {
         return Err(Unread::question(&line.list.plan.columns[*at].heading, targets));
     }
     let (state, word) = (standing(line, Field::State), line.field(Field::State));
     let unknown = || ask(line, Field::State);
-    let end = line.day(Field::Ended).map_err(|_| "write the day of the end as 2026-11-22")?;
+    let end = line.day(Field::Ended).map_err(|_| texts::end_day_invalid())?;
     let is_over = end.is_some_and(|day| i64::from(day) <= today);
     let is_dated = || {
         entry.value("died").or(entry.value("cremated")).is_some()
@@ -120,12 +121,12 @@ pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
         (_, None) if !word.is_empty() => return Err(unknown()),
         (ListKind::Table, None) if line.list.has(Field::State) && !is_over => {
             let heading = line.list.heading(Field::State);
-            return Err(format!("{heading} is empty, so nobody knows whether this was done"));
+            return Err(texts::row_state_empty(heading));
         }
         (ListKind::Deaths | ListKind::Departures, None)
             if line.list.has(Field::State) && !is_dated() =>
         {
-            return Err("the row has neither a result nor a date".to_owned());
+            return Err(texts::row_without_result());
         }
         (
             ListKind::Deaths | ListKind::Departures | ListKind::Stops,
@@ -141,11 +142,11 @@ pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
                 && entry.value("status").or(entry.value("death_date")).is_none()
                 && line.list.heading(Field::Ended).contains('销') =>
         {
-            return Err(CONTRADICTS.to_owned());
+            return Err(texts::state_contradicts_date());
         }
         (ListKind::Deaths | ListKind::Departures | ListKind::Roster, _) => Effect::AsListed,
         (ListKind::Stops, _) => Effect::Ended(end),
-        (_, Some(Running | Confirmed)) if is_over => return Err(CONTRADICTS.to_owned()),
+        (_, Some(Running | Confirmed)) if is_over => return Err(texts::state_contradicts_date()),
         _ if !is_over && (end.is_some() || state.is_none_or(Standing::goes_on)) => Effect::AsListed,
         (ListKind::Disability, Some(Denied)) => Effect::Nothing,
         (ListKind::Assistance | ListKind::Disability, _) => Effect::Ended(end),
@@ -165,17 +166,17 @@ pub(crate) fn read(entry: &mut Entry<'_>, today: i64) -> Result<(), String> {
 }
 
 /// Why a row that denies a death or a departure cannot simply be left out.
-pub(crate) fn contradiction(world: &crate::World<'_>, entry: &Entry<'_>) -> Option<&'static str> {
+pub(crate) fn contradiction(world: &crate::World<'_>, entry: &Entry<'_>) -> Option<Text> {
     let person = world.people.with_number(&entry.described.identity.document)?;
     match (entry.line.kind(), world.people.all[person].status) {
-        (ListKind::Deaths, Status::Dead) | (ListKind::Departures, Status::Moved) => Some(
-            "the row denies a death or a departure that is recorded: reverse it with `hearth person reinstate`",
-        ),
+        (ListKind::Deaths, Status::Dead) | (ListKind::Departures, Status::Moved) => {
+            Some(texts::row_denies_record())
+        }
         _ => None,
     }
 }
 
 pub(crate) fn leave_out(line: Line<'_>, batch: &mut Batch<'_>) {
     let said = line.first_of(&[Field::State, Field::Ended]);
-    batch.warn(line, &format!("left out the row, which says {said:.32}"));
+    batch.warn(line, texts::row_left_out(format!("{said:.32}")));
 }

@@ -4,8 +4,10 @@ use crate::batch::{Batch, Record};
 use crate::entry::Entry;
 use crate::people::{Status, is_assistance};
 use crate::states::Effect;
+use crate::texts;
 use crate::{World, households, identify};
 use recognition::{Field, ListKind};
+use schema::Text;
 use schema::table::Cell;
 use std::collections::HashSet;
 
@@ -40,7 +42,7 @@ pub(crate) fn write<'a>(
     let ended: HashSet<usize> = entries.iter().filter_map(Entry::person).collect();
     for (entry, person) in entries.iter().filter_map(|it| Some((it, it.person()?))) {
         if running.contains(&person) {
-            batch.warn(entry.line, "left out an ended benefit, since another row has the person");
+            batch.warn(entry.line, texts::ended_benefit_left_out());
             continue;
         }
         let Effect::Ended(day) = entry.effect else { continue };
@@ -56,12 +58,12 @@ pub(crate) fn write<'a>(
                 }
             }
             if !records.iter().any(|it| is_new(&it)) {
-                batch.warn(entry.line, "the benefit has ended, and the row changes nothing");
+                batch.warn(entry.line, texts::benefit_ended_already());
             }
             batch.write(entry.line, records)
         });
         if let Err(reason) = written {
-            batch.reject(entry.line, &reason);
+            batch.reject(entry.line, reason);
         }
     }
 }
@@ -79,7 +81,7 @@ fn records(
     entry: &Entry<'_>,
     at: usize,
     [ended, running]: [&HashSet<usize>; 2],
-) -> Result<Vec<Record>, String> {
+) -> Result<Vec<Record>, Text> {
     let (people, person) = (&world.people, &world.people.all[at]);
     let mut resident = Record::new("resident", &[("resident_key", &person.key)]);
     for column in ["status", "death_date"] {
@@ -90,7 +92,7 @@ fn records(
     let has_company = person.household.is_some_and(|it| people.present(it).any(|it| it != at));
     let is_own = entry.value("death_date").is_some() || entry.line.field(Field::Reason).is_empty();
     if is_gone && is_head && has_company && !is_own && person.status == Status::Here {
-        return Err("the row names a household, and does not say which member died or left: record that with `hearth person`, or in a list of deaths".to_owned());
+        return Err(texts::row_names_no_member());
     }
     if let Effect::Ended(Some(day)) = entry.effect
         && resident.text("status") == "deceased"
@@ -103,7 +105,7 @@ fn records(
     }
     let class = entry.value("assist_class").and_then(Cell::as_text).filter(|it| is_assistance(it));
     if !is_gone && class.is_none() {
-        return Err("its reason is neither a death nor a move: a clerk decides it with `hearth claim do stop`".to_owned());
+        return Err(texts::stop_needs_clerk());
     }
     let is_taken = is_gone && (person.status != Status::Dead || is_stored(world, &resident));
     let mut records = Vec::from_iter(is_taken.then_some(resident));
@@ -124,14 +126,14 @@ fn records(
     let is_household = entry.value("size").is_some() || is_head;
     let obstacle = if matches!(entry.effect, Effect::Ended(Some(day)) if i64::from(day) > world.cluster.local_day())
     {
-        "the end is in the future: import the row once it has come"
+        texts::stop_in_future()
     } else if !is_household && !people.present(household).all(|it| ended.contains(&it)) {
-        "others in the household are not listed: add them, or the number of people"
+        texts::members_not_listed()
     } else {
         records.push(Record::new("household", &[("household_id", key), ("assist_class", "none")]));
         return Ok(records);
     };
-    if has_ended { Ok(records) } else { Err(obstacle.to_owned()) }
+    if has_ended { Ok(records) } else { Err(obstacle) }
 }
 
 /// Level 0 says that there is no certificate. One of another type or level has replaced the one in the row.

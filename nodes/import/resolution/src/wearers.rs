@@ -6,7 +6,9 @@ use crate::entry::{Entry, bare_name};
 use crate::identify::names_agree;
 use crate::list::Line;
 use crate::people::Status;
+use crate::texts;
 use recognition::{Field, Target};
+use schema::Text;
 use schema::civil::{PERSONAL_DEVICES, WEARER};
 use schema::table::Cell;
 
@@ -90,7 +92,7 @@ pub(crate) fn assign(
     entry: &mut Entry<'_>,
     stored: &Record,
     batch: &mut Batch<'_>,
-) -> Result<(), String> {
+) -> Result<(), Text> {
     let (line, former) = (entry.line, stored.text(WEARER));
     let text = |column| entry.value(column).and_then(Cell::as_text);
     let home = entry.home.map(|it| world.homes.all[it].key.as_str());
@@ -119,7 +121,7 @@ pub(crate) fn assign(
             keys.push(former);
         }
         Some(choose(&keys, former).unwrap_or_else(|reason| {
-            batch.warn(line, &format!("the device has no wearer, since {reason}"));
+            batch.warn(line, texts::wearer_left_out(reason));
             String::new()
         }))
     } else {
@@ -129,7 +131,7 @@ pub(crate) fn assign(
     let device = Record::among(&mut entry.records, "device");
     if matches!((device.get("worn_from"), device.get("worn_to")), (Some(Cell::Date(from)), Some(Cell::Date(to))) if to < from)
     {
-        return Err("the wearer's last day is before the first".to_owned());
+        return Err(texts::wearing_ends_before_start());
     }
     if has_moved && device.get("room").is_none() && stored.get("room").is_some() {
         device.clear("room");
@@ -151,13 +153,11 @@ pub(crate) fn assign(
 }
 
 /// Of namesakes, the one who was set before stays.
-fn choose(keys: &[&str], former: &str) -> Result<String, &'static str> {
+fn choose(keys: &[&str], former: &str) -> Result<String, Text> {
     match keys {
         [key] => Ok((*key).to_owned()),
-        [] => Err(
-            "nobody in its home has this name and number: correct them, or import the roster and then this list again",
-        ),
+        [] => Err(texts::wearer_not_in_home()),
         _ if keys.contains(&former) => Ok(former.to_owned()),
-        _ => Err("several people in its home fit the name: add the citizen number"),
+        _ => Err(texts::several_wearers_fit()),
     }
 }

@@ -28,7 +28,7 @@ impl Lake {
         let open =
             Month::of_time(self.replica.machine().read().clock_us() - i64::from(days) * DAY_US);
         if let Some(month) = only.filter(|month| *month >= open) {
-            return Err(Refusal::Precondition(format!("{month} is not over yet")).into());
+            return Err(Refusal::precondition(format!("{month} is not over yet")).into());
         }
         let months =
             self.in_turn(move |lake| Ok(lake.replica.warehouse().months_before(open)?)).await?;
@@ -106,7 +106,7 @@ impl Lake {
             let trouble =
                 waits.and_then(|each| self.known.lock().troubles.get(&each.file.path()).cloned());
             trouble.map_or(Ok(true), |why| {
-                Err(Refusal::Precondition(format!(
+                Err(Refusal::precondition(format!(
                     "{month} is sealed, and its rows are still in this warehouse: {why}"
                 ))
                 .into())

@@ -80,7 +80,11 @@ async fn made(
         give: Give::Lists,
         options: &warehouse::Options::default(),
     };
-    let sql = format!("FROM {}", features_sql(&question));
+    let whole = format!("FROM {}", features_sql(&question));
+    // In parts, as if there were millions of readings.
+    let sql =
+        whole.replace("CAST(count(*) // 1000000 + 1 AS UBIGINT) FROM hearth_near", "3::UBIGINT");
+    assert_eq!(sql != whole, whole.contains("hearth_sweep("));
     let answer = street.warehouse.reader().query(&sql, Vec::new()).await;
     let answer = answer.unwrap_or_else(|error| panic!("{error}\n{sql}"));
     let batches: Vec<RecordBatch> = answer.collect().await.unwrap();

@@ -17,6 +17,7 @@ pub(crate) fn all() -> Vec<FeatureView> {
     views.push(worked());
     views.extend([false, true].map(filtered));
     views.push(FeatureView::parse(EXACT).unwrap());
+    views.push(FeatureView::parse(SPANS).unwrap());
     views.push(FeatureView::parse(SERVICE).unwrap());
     views.push(FeatureView::parse(CARE).unwrap());
     views.push(FeatureView::parse(ACTIVITY).unwrap());
@@ -71,6 +72,28 @@ fn filtered(is_exact: bool) -> FeatureView {
     );
     FeatureView::parse(&text).unwrap()
 }
+
+/// Lifetimes, half-lives, seconds and local days, beside windows that may begin before them.
+const SPANS: &str = "
+name = 'spans'
+entity = 'resident'
+version = 1
+feature = [
+    { name = 'total', kind = 'gas', aggregate = 'sum' },
+    { name = 'usual', kind = 'any', aggregate = 'mean', default = nan },
+    { name = 'least', kind = 'gas', aggregate = 'min', where = 'value > 0', default = nan },
+    { name = 'decayed', kind = 'gas', aggregate = 'decayed_sum_1h' },
+    { name = 'decayed_n', kind = 'any', aggregate = 'decayed_count_7d' },
+    { name = 'decayed_mean', kind = 'door', aggregate = 'decayed_mean_10m', where = 'value > 0', default = nan },
+    { name = 'burst', kind = 'any', aggregate = 'count', window = '150s' },
+    { name = 'peak', kind = 'gas', aggregate = 'max', window = '299s', default = nan },
+    { name = 'rate', kind = 'door', aggregate = 'rate_per_h', window = '30s' },
+    { name = 'today', kind = 'any', aggregate = 'count', window = 'today' },
+    { name = 'hours', kind = 'any', aggregate = 'count', window = '23h' },
+    { name = 'highest', kind = 'gas', aggregate = 'last_max', window = 'today', default = nan },
+    { name = 'served', rows = 'service_record', of = 'kind', aggregate = 'count', window = 'today' },
+]
+";
 
 const EXACT: &str = "
 name = 'exact'

@@ -6,11 +6,12 @@ use crate::calls::{is_district_wide, rights_of as rights_of_call};
 use crate::check::refuse;
 use crate::diary::Seen;
 use crate::feeds::FeedScope;
+use crate::messages;
 use crate::right::{Right, Rights};
 use crate::role::Roles;
 use crate::step::Use;
 use core::net::IpAddr;
-use schema::{Class, Refusal};
+use schema::{Class, Refusal, Text};
 
 /// What nobody in particular is called.
 const ANYBODY: &str = "anonymous";
@@ -177,11 +178,9 @@ impl Caller {
         if let Some((purpose, _)) =
             self.lacks.elsewhere.iter().find(|(_, rights)| rights.has(right))
         {
-            return refuse(format!(
-                "{name} may {} for {purpose:?}, and this call is for {:?}: say so in the header hearth-purpose",
-                right.title().en,
-                self.purpose
-            ));
+            let (title, own) = (&right.title().en, &self.purpose);
+            let why = format!("{name} may {title} for {purpose:?}, and this call is for {own:?}");
+            return refuse(messages::other_purpose(why));
         }
         refuse(self.lacks.roles.lacks(name, right))
     }
@@ -190,16 +189,14 @@ impl Caller {
     /// word behind it.
     pub fn may_call(&self, call: &str) -> Result<(), Refusal> {
         if self.is_exhibition && NOT_IN_EXHIBITION.iter().any(|it| call.contains(it)) {
-            return refuse("this session is in exhibition mode: sign in again to leave it");
+            return refuse(messages::exhibition_mode());
         }
         match rights_of_call(call) {
             None => Ok(()),
             Some(rights) if self.lacks.barred.is_none() && !self.rights.and(rights).is_empty() => {
                 if self.area != Area::Whole && is_district_wide(call) {
                     let (name, area) = (&self.name, &self.area);
-                    return refuse(format!(
-                        "this is about the whole district, and {name} sees {area}"
-                    ));
+                    return refuse(messages::district_wide(format!("{name} sees {area}")));
                 }
                 Ok(())
             }
@@ -207,10 +204,7 @@ impl Caller {
                 if self.lacks.barred.is_none()
                     && rights.iter().filter(|it| *it != Right::Audit).count() > 1 =>
             {
-                refuse(format!(
-                    "{} may not make this call: it takes one of the rights {rights}",
-                    self.name
-                ))
+                refuse(messages::call_not_allowed(&self.name, rights.to_string()))
             }
             Some(rights) => rights.iter().next().map_or(Ok(()), |right| self.may(right)),
         }
@@ -281,10 +275,12 @@ impl Caller {
 }
 
 impl Roles {
-    pub(crate) fn lacks(&self, name: &str, right: Right) -> String {
-        let (title, roles) = (&right.title().en, self.with(right).join(", "));
-        let said = format!("{name} may not {title}: that takes one of the roles {roles}");
-        if self.is_upgraded { format!("{said} (the right {})", right.as_str()) } else { said }
+    pub(crate) fn lacks(&self, name: &str, right: Right) -> Text {
+        let mut roles = self.with(right).join(", ");
+        if self.is_upgraded {
+            roles = format!("{roles} (the right {})", right.as_str());
+        }
+        messages::role_required(name, &right.title().en, roles)
     }
 }
 

@@ -184,10 +184,10 @@ mod tests {
             // The vault's handlers decide by the caller's rights which fields and people they serve.
             let shared = ["/SetIdentity", "/Reveal", "/reveal", "/Correct", "/UndoCorrection"];
             // An offer takes the right of its kind: a model, a policy or a pack.
-            // A version's author and its approver both run its backtest. Technicians see the devices that feeds fill.
+            // A version's author and its approver both tag it and run its backtest. Technicians see the devices that feeds fill.
             // Operators and feed managers both connect senders.
             let sources = ["Sources/Set", "Sources/Remove", "Sources/Get", "Sources/Preview"];
-            let is_shared = ["Offer", "Models/Backtest", "Device", "/ListDevices"]
+            let is_shared = ["Offer", "Models/Backtest", "SetTags", "Device", "/ListDevices"]
                 .iter()
                 .chain(&sources)
                 .chain(&shared)

@@ -1,6 +1,8 @@
 //! Refusals, and what holds for every short text.
 
-use schema::Refusal;
+use crate::messages;
+use schema::text::shared;
+use schema::{Refusal, Text};
 
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 /// Of titles, labels, purposes and keys of residents.
@@ -11,26 +13,26 @@ pub const REASON_BYTES_MAX: usize = 1_000;
 /// What machines and nobody in particular are called: no account has such a name.
 const RESERVED: [&str; 5] = ["anonymous", "hearth", "machine", "node", "system"];
 
-pub(crate) fn invalid<T>(said: impl Into<String>) -> Result<T, Refusal> {
-    Err(Refusal::Invalid(said.into()))
+pub(crate) fn invalid<T>(said: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::invalid(said))
 }
 
-pub(crate) fn refuse<T>(said: impl Into<String>) -> Result<T, Refusal> {
-    Err(Refusal::Precondition(said.into()))
+pub(crate) fn refuse<T>(said: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::precondition(said))
 }
 
-pub(crate) fn missing<T>(said: impl Into<String>) -> Result<T, Refusal> {
-    Err(Refusal::NotFound(said.into()))
+pub(crate) fn missing<T>(said: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::not_found(said))
 }
 
-pub(crate) fn full<T>(said: impl Into<String>) -> Result<T, Refusal> {
-    Err(Refusal::Exhausted(said.into()))
+pub(crate) fn full<T>(said: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::exhausted(said))
 }
 
 /// One line of text that may be empty.
 pub(crate) fn line(what: &str, text: &str, bytes_max: usize) -> Result<(), Refusal> {
     if text.len() > bytes_max {
-        return invalid(format!("{what} may have {bytes_max} bytes, it has {}", text.len()));
+        return invalid(shared::text_too_long(what, bytes_max, text.len()));
     }
     if text.chars().any(char::is_control) {
         return invalid(format!("{what} is one line of text, without control characters"));
@@ -53,12 +55,10 @@ pub(crate) fn name(what: &str, name: &str) -> Result<(), Refusal> {
     };
     let begins_well = name.starts_with(|letter: char| letter.is_ascii_alphanumeric());
     if name.len() > NAME_BYTES_MAX || !begins_well || !name.chars().all(may_stand) {
-        return invalid(format!(
-            "{what} {name:?}: write 1 to {NAME_BYTES_MAX} of a-z, 0-9 and . _ - @, beginning with a letter or digit"
-        ));
+        return invalid(messages::account_name_invalid(what, name, NAME_BYTES_MAX));
     }
     if RESERVED.contains(&name) {
-        return invalid(format!("{what} {name:?} stands for machines: take another name"));
+        return invalid(messages::account_name_reserved(what, name));
     }
     Ok(())
 }

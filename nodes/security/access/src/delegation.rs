@@ -9,6 +9,7 @@ use crate::account::{Account, Grant, rights_of};
 use crate::area::Area;
 use crate::by::{By, Via};
 use crate::check::refuse;
+use crate::messages;
 use crate::right::Right;
 use crate::role::Role;
 use crate::room::Access;
@@ -138,10 +139,7 @@ impl Grantor<'_> {
         if is_held || (is_staffing && to != self.name && !self.administers(all)) {
             return Ok(());
         }
-        refuse(format!(
-            "the role {} of {to} allows more than {} holds: ask an administrator who holds it",
-            role.name, self.name
-        ))
+        refuse(messages::role_exceeds_grantor(&role.name, to, self.name))
     }
 
     fn includes(&self, grant: &Grant, role: &Role) -> bool {
@@ -171,12 +169,10 @@ impl Grantor<'_> {
             let place = area
                 .prefixes()
                 .map_or_else(|| "the whole district".to_owned(), |all| all.join(","));
-            return refuse(format!("this takes the right {right} for {place}, which {name} lacks"));
+            return refuse(messages::right_required(right, place, name));
         }
         if !holds_until(ends_us) {
-            return refuse(format!(
-                "this would outlast {name}'s own right {right}: give it an earlier end"
-            ));
+            return refuse(messages::outlasts_grantor(name, right));
         }
         Ok(())
     }

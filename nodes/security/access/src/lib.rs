@@ -24,6 +24,7 @@ mod emergency;
 mod failures;
 mod feeds;
 mod joins;
+mod messages;
 mod migration;
 mod network;
 mod pass;
@@ -48,7 +49,7 @@ pub use calls::{calls, disclosures, right_of, rights_of};
 pub use check::{REASON_BYTES_MAX, is_account_name};
 pub use diary::{Entry, PEOPLE_MAX, Seen, TABLE};
 pub use emergency::{Cause, Emergency};
-pub use migration::Extension;
+pub use messages::one_time_code_required;
 pub use network::Network;
 pub use pass::{
     Digest, Pass, SignIn, Token, WantedToken, What, digest, is_whole, sign_in_text, token_text,
@@ -60,5 +61,5 @@ pub use role::{Role, Roles};
 pub use room::Access;
 pub use settings::Settings;
 pub use step::{AccessStep, Failure, NewSignIn, Provided, Stepped, Use};
-pub use totp::{TotpCode, TotpSecret};
+pub use totp::{Authenticator, TotpCode, TotpSecret};
 pub use who::{Asked, Opened};

@@ -6,23 +6,11 @@ use crate::feeds::EVERY_FEED;
 use crate::right::Right;
 use crate::room::Access;
 use crate::step::AccessStep;
-use crate::totp::Authenticator;
-use imbl::OrdMap;
 use schema::{Zone, calendar::Day};
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The digits of 1000-01-01. As a number of days it lies beyond the year 9999, where no correct end does.
 const DIGITS_MIN: i64 = 10_000_101;
-
-/// What accounts have from level 10 on, by their names. Snapshots up to 1.1 have it as a section of its own.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Extension {
-    pub(crate) authenticators: OrdMap<String, Authenticator>,
-    /// Until when somebody who needs a second factor may sign in without one, in order to enrol.
-    pub(crate) invited_until_us: OrdMap<String, i64>,
-    pub(crate) feeds: OrdMap<String, Vec<String>>,
-}
 
 impl Access {
     /// Switches to the roles and rules of level 10; a second call does nothing. Existing departments keep every feed.
@@ -34,7 +22,7 @@ impl Access {
         for (name, account) in &self.accounts {
             let rights = rights_of(account.grants.iter(), &self.roles);
             if rights.has(Right::SendRows) && !rights.has(Right::RunFeeds) {
-                self.extension.feeds.insert(name.clone(), vec![EVERY_FEED.to_owned()]);
+                self.feeds.insert(name.clone(), vec![EVERY_FEED.to_owned()]);
             }
         }
     }
@@ -46,15 +34,6 @@ impl Access {
 
     pub(crate) fn is_upgraded(&self) -> bool {
         self.roles.is_upgraded
-    }
-
-    /// For such a snapshot; `None` before the upgrade.
-    pub fn extension(&self) -> Option<&Extension> {
-        self.is_upgraded().then_some(&self.extension)
-    }
-
-    pub fn restore_extension(&mut self, extension: Extension) {
-        (self.extension, self.roles.is_upgraded) = (extension, true);
     }
 
     /// Release 5e8836c took the digits of a date, such as 20261202, for a number of days since 1970, so temporary

@@ -5,6 +5,7 @@ use crate::area::Area;
 use crate::by::By;
 use crate::check::{self, full, missing, refuse};
 use crate::emergency::{Cause, Emergency};
+use crate::messages;
 use crate::pass::What;
 use crate::right::Right;
 use crate::room::{Access, Done};
@@ -21,7 +22,7 @@ const MINUTE_US: i64 = 60 * 1_000_000;
 impl Access {
     /// The feeds that an administrator gave to an account; `*` stands for all.
     pub fn feeds_of(&self, name: &str) -> &[String] {
-        self.extension.feeds.get(name).map_or(&[], Vec::as_slice)
+        self.feeds.get(name).map_or(&[], Vec::as_slice)
     }
 
     /// Whether an account of this name was removed.
@@ -36,7 +37,7 @@ impl Access {
 
     pub(crate) fn set_feeds(&mut self, name: &str, feeds: &[String]) -> Result<Done, Refusal> {
         self.known(name)?;
-        self.extension.feeds.insert(name.to_owned(), feeds.to_vec());
+        self.feeds.insert(name.to_owned(), feeds.to_vec());
         Ok(Done::to(name, feeds.join(", ")))
     }
 
@@ -109,9 +110,7 @@ impl Access {
         kind: Kind,
     ) -> Result<Account, Refusal> {
         if self.gone.contains(name) {
-            return refuse(format!(
-                "there was an account {name}: what it did stays with its name, so take another"
-            ));
+            return refuse(messages::account_name_used(name));
         }
         let names = self.accounts.len() + self.gone.len();
         if self.accounts.len() >= ACCOUNTS_MAX || names >= NAMES_MAX {
@@ -233,9 +232,9 @@ impl Access {
         let subject = self.known(name)?.subject.clone();
         self.accounts.remove(name);
         self.subjects.remove(&subject);
-        self.extension.authenticators.remove(name);
-        self.extension.invited_until_us.remove(name);
-        self.extension.feeds.remove(name);
+        self.authenticators.remove(name);
+        self.invited_until_us.remove(name);
+        self.feeds.remove(name);
         self.gone.insert(name.to_owned());
         self.passes.end_of(name, |_| true);
         self.failures.clear_all(name);
@@ -265,8 +264,8 @@ impl Access {
             ));
         }
         self.unlock(name)?;
-        self.extension.authenticators.remove(name);
-        self.extension.invited_until_us.remove(name);
+        self.authenticators.remove(name);
+        self.invited_until_us.remove(name);
         self.set_password(at, by, name, password)?;
         let cause = Cause::Reset { account: name.to_owned() };
         let number = self.emergencies.add(emergency(at, by, cause))?;
@@ -322,7 +321,7 @@ impl Access {
     pub(crate) fn drop_role(&mut self, name: &str) -> Result<Done, Refusal> {
         let has_it = |account: &&Account| account.grants.iter().any(|grant| grant.role == name);
         if let Some(account) = self.accounts().find(has_it) {
-            return refuse(format!("{} has role {name}: take it away first", account.name));
+            return refuse(messages::role_in_use(&account.name, name));
         }
         self.roles.drop(name)?;
         Ok(Done::to(name, ""))

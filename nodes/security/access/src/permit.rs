@@ -3,6 +3,7 @@
 use crate::account::{Account, Kind, rights_of};
 use crate::by::{By, Via};
 use crate::check::refuse;
+use crate::messages;
 use crate::pass::{Pass, What};
 use crate::right::{Right, Rights};
 use crate::room::Access;
@@ -78,9 +79,7 @@ impl Access {
             AccessStep::Review(_, number, _) => {
                 self.may_do(at, by, Right::Audit)?;
                 if self.emergencies.get(*number)?.by == by.name {
-                    return refuse(
-                        "nobody looks at their own emergency: ask somebody else who audits",
-                    );
+                    return refuse(messages::own_emergency());
                 }
                 Ok(())
             }
@@ -140,9 +139,7 @@ impl Access {
         let first = self.proposals.get(number, at.time_us)?.step.by();
         let first = first.map_or("", |first| &first.name);
         if first == by.name {
-            return refuse(format!(
-                "{first} proposed it: somebody else who administers has to agree"
-            ));
+            return refuse(messages::own_proposal(first));
         }
         let is_able = self.account(first).is_some_and(|first| {
             let live = first.grants.iter().filter(|grant| grant.holds_at(at.time_us));

@@ -82,11 +82,11 @@ fn narrow_account(restored: &mut Access, later: &Access, old: &Account) -> Vec<S
     let loses_feeds = !before.iter().all(|it| allows(after, it));
     if loses_feeds {
         let common = after.iter().filter(|it| allows(before, it)).cloned().collect();
-        restored.extension.feeds.insert(name.clone(), common);
+        restored.feeds.insert(name.clone(), common);
     }
-    restored.extension.authenticators.remove(name);
-    let authenticator = later.extension.authenticators.get(name);
-    restored.extension.authenticators.extend(authenticator.map(|it| (name.clone(), it.clone())));
+    restored.authenticators.remove(name);
+    let authenticator = later.authenticators.get(name);
+    restored.authenticators.extend(authenticator.map(|it| (name.clone(), it.clone())));
     for (is_changed, what) in [
         (account.locked != old.locked, "stays locked"),
         (account.password != old.password, "keeps its later password"),

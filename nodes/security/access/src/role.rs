@@ -89,7 +89,7 @@ fn before_upgrade() -> BTreeMap<String, Role> {
 pub struct Roles {
     own: OrdMap<String, Arc<Role>>,
     #[serde(default, with = "schema::added")]
-    pub(crate) is_upgraded: bool,
+    pub is_upgraded: bool,
 }
 
 impl Roles {
@@ -118,7 +118,7 @@ impl Roles {
 
     pub(crate) fn named(&self, name: &str) -> Result<&Role, Refusal> {
         let names = || self.all().map(|role| role.name.as_str()).collect::<Vec<_>>().join(", ");
-        let unknown = || Refusal::NotFound(format!("no role {name:?}: there are {}", names()));
+        let unknown = || Refusal::not_found(format!("no role {name:?}: there are {}", names()));
         self.get(name).ok_or_else(unknown)
     }
 

@@ -8,12 +8,13 @@ use crate::diary::{Diary, Seen};
 use crate::emergency::{Emergencies, Emergency};
 use crate::failures::Failures;
 use crate::joins::Joins;
-use crate::migration::Extension;
+use crate::messages;
 use crate::pass::{Digest, Pass, Passes};
 use crate::proposal::{Proposal, Proposals};
 use crate::role::Roles;
 use crate::settings::Settings;
 use crate::step::{AccessStep, Failure, NewSignIn, Stepped};
+use crate::totp::Authenticator;
 use imbl::{OrdMap, OrdSet};
 use ledger::Hash;
 use schema::{At, Changes, Refusal};
@@ -31,7 +32,7 @@ pub struct Access {
     /// Names of accounts that were removed.
     pub(crate) gone: OrdSet<String>,
     pub(crate) passes: Passes,
-    pub(crate) roles: Roles,
+    pub roles: Roles,
     pub(crate) settings: Arc<Settings>,
     pub(crate) failures: Failures,
     pub(crate) joins: Joins,
@@ -39,7 +40,13 @@ pub struct Access {
     pub(crate) proposals: Proposals,
     pub(crate) diary: Diary,
     #[serde(default, with = "schema::added")]
-    pub(crate) extension: Extension,
+    pub authenticators: OrdMap<String, Authenticator>,
+    /// Until when somebody who needs a second factor may sign in without one, in order to enrol.
+    #[serde(default, with = "schema::added")]
+    pub invited_until_us: OrdMap<String, i64>,
+    /// The feeds that each account may send.
+    #[serde(default, with = "schema::added")]
+    pub feeds: OrdMap<String, Vec<String>>,
 }
 
 /// What a step did, for the diary.
@@ -141,7 +148,7 @@ impl Access {
     }
 
     pub(crate) fn known(&self, name: &str) -> Result<&Arc<Account>, Refusal> {
-        self.accounts.get(name).map_or_else(|| missing(format!("no account {name:?}")), Ok)
+        self.accounts.get(name).map_or_else(|| missing(messages::account_not_found(name)), Ok)
     }
 
     /// Writes down who saw whom. Rows leave the node after this is committed.

@@ -1,6 +1,7 @@
 //! How strictly a site keeps its doors.
 
 use crate::check::{invalid, missing};
+use crate::messages;
 use crate::network::Network;
 use schema::Refusal;
 use serde::{Deserialize, Serialize};
@@ -123,19 +124,15 @@ impl Settings {
         }
         if letters < self.password_letters as usize {
             let least = self.password_letters;
-            return invalid(format!(
-                "a password has {least} letters or more, this one has {letters}: several words are easy to keep in mind"
-            ));
+            return invalid(messages::password_too_short(least, letters));
         }
         let kinds = kinds(password);
         if kinds < self.password_kinds {
             let wanted = self.password_kinds;
-            return invalid(format!(
-                "a password has {wanted} of small letters, capitals, digits and signs, this one has {kinds}"
-            ));
+            return invalid(messages::password_too_simple(wanted, kinds));
         }
         if is_expected(account, password) {
-            return invalid("this password is one of the first that others try: take another");
+            return invalid(messages::password_too_common());
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use crate::by::By;
 use crate::check::{full, missing, refuse};
 use crate::diary::Seen;
 use crate::emergency::Cause;
+use crate::messages;
 use crate::pass::{Pass, SignIn, Token, WantedToken, What};
 use crate::right::{Right, Rights};
 use crate::room::{Access, Done};
@@ -47,16 +48,14 @@ impl Access {
         }
         let failures = self.account(name).map_or(0, |account| account.failures);
         if failures >= FAILURES_MAX {
-            return refuse(format!(
-                "{failures} sign-ins of {name} failed in a row: somebody who administers accounts unlocks it"
-            ));
+            return refuse(messages::account_locked_by_failures(failures, name));
         }
         let wait = from.and_then(|from| self.failures.wait(&self.settings, name, from));
         let Some((times, until_us)) = wait.filter(|(_, until_us)| now_us < *until_us) else {
             return Ok(());
         };
         let left_s = (until_us - now_us + 999_999) / 1_000_000;
-        refuse(format!("{times} sign-ins of {name} failed from here: try again in {left_s} s"))
+        refuse(messages::sign_in_delayed(times, name, left_s))
     }
 
     /// What doors have seen: nobody's step, and nothing of it is refused.
@@ -109,7 +108,7 @@ impl Access {
             }
         }
         if let Some(lock) = &account.locked {
-            return refuse(format!("{name} was locked by {}: ask them", lock.by));
+            return refuse(messages::account_locked(name, &lock.by));
         }
         self.second_factor(at, by, &account, wanted)?;
         let provided = wanted.provided.as_ref().map_or(&[][..], |provided| &provided.grants);
@@ -186,18 +185,15 @@ impl Access {
         let (name, with_password) = (&account.name, wanted.provided.is_none());
         if wanted.second_factor {
             // Somebody who has a certificate needs no invitation to enrol.
-            if self.extension.invited_until_us.remove(name).is_some() {
+            if self.invited_until_us.remove(name).is_some() {
                 self.passes.end_of(name, Pass::is_by_password_alone);
             }
             return Ok(());
         }
         if with_password && self.has_totp(name) {
-            return refuse(format!(
-                "{name} has to show a second factor: give the one-time code, or append it to the password"
-            ));
+            return refuse(messages::one_time_code_required(name));
         }
-        let is_invited =
-            self.extension.invited_until_us.get(name).is_some_and(|us| at.time_us < *us);
+        let is_invited = self.invited_until_us.get(name).is_some_and(|us| at.time_us < *us);
         // These two only open a restricted session, and a provider's session would not be restricted.
         let is_setting_up = (is_invited || account.has_temporary_password())
             && (with_password || !self.is_upgraded());

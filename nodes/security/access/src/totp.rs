@@ -55,7 +55,7 @@ impl TotpCode {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Authenticator {
+pub struct Authenticator {
     secret: TotpSecret,
     /// The period of the last accepted code; `None` until the enrolment is confirmed.
     used_period: Option<i64>,
@@ -67,7 +67,7 @@ pub(crate) struct Authenticator {
 impl Access {
     /// Whether the account has a confirmed authenticator.
     pub fn has_totp(&self, name: &str) -> bool {
-        self.extension.authenticators.get(name).is_some_and(|it| it.used_period.is_some())
+        self.authenticators.get(name).is_some_and(|it| it.used_period.is_some())
     }
 
     /// Uses up a right code, or counts a wrong one and returns false.
@@ -77,7 +77,7 @@ impl Access {
         code: TotpCode,
         now_us: i64,
     ) -> Result<bool, Refusal> {
-        let Some(known) = self.extension.authenticators.get_mut(name) else {
+        let Some(known) = self.authenticators.get_mut(name) else {
             return refuse(format!("{name} has no authenticator: hearth account totp enrol"));
         };
         let delay_us = self.settings.delay_us(known.failures);
@@ -102,15 +102,15 @@ impl Access {
     pub fn set_back(&mut self, back: schema::calendar::SetBack) {
         self.failures.set_back(back);
         self.emergencies.set_back(back);
-        for (name, mut known) in std::mem::take(&mut self.extension.authenticators) {
+        for (name, mut known) in std::mem::take(&mut self.authenticators) {
             back.shift(&mut known.failed_us);
             known.used_period = known.used_period.map(|it| it.min(back.to_us / PERIOD_US));
-            self.extension.authenticators.insert(name, known);
+            self.authenticators.insert(name, known);
         }
     }
 
     pub(crate) fn forget_wrong_codes(&mut self, name: &str) {
-        if let Some(known) = self.extension.authenticators.get_mut(name) {
+        if let Some(known) = self.authenticators.get_mut(name) {
             known.failures = 0;
         }
     }
@@ -134,7 +134,7 @@ impl Access {
     pub(crate) fn enrol_totp(&mut self, name: &str, secret: &TotpSecret) -> Done {
         let new =
             Authenticator { secret: secret.clone(), used_period: None, failures: 0, failed_us: 0 };
-        self.extension.authenticators.insert(name.to_owned(), new);
+        self.authenticators.insert(name.to_owned(), new);
         Done::to(name, "")
     }
 
@@ -143,7 +143,7 @@ impl Access {
         if let Via::Pass(id) = &by.via {
             self.passes.note_second_factor(id);
         }
-        self.extension.invited_until_us.remove(&by.name);
+        self.invited_until_us.remove(&by.name);
         self.passes.end_of(&by.name, Pass::is_by_password_alone);
         Done::to(&by.name, "")
     }
@@ -152,7 +152,7 @@ impl Access {
         if self.known(name)?.password.is_none() {
             return refuse(format!("{name} has no password, and so no authenticator"));
         }
-        self.extension.authenticators.remove(name);
+        self.authenticators.remove(name);
         self.failures.clear_all(name);
         self.passes.end_of(name, |pass| pass.token().is_none());
         self.invite_to_enrol(at, name);
@@ -162,14 +162,14 @@ impl Access {
     /// Where a second factor is required, lets a password alone open a session that is good only for enrolling.
     pub(crate) fn invite_to_enrol(&mut self, at: At, name: &str) {
         if self.is_upgraded() && self.settings.second_factor && !self.has_totp(name) {
-            self.extension.invited_until_us.insert(name.to_owned(), at.time_us + INVITATION_US);
+            self.invited_until_us.insert(name.to_owned(), at.time_us + INVITATION_US);
         }
     }
 
     pub(crate) fn must_enrol(&self, pass: &Pass) -> bool {
         self.settings.second_factor
             && pass.is_by_password_alone()
-            && self.extension.invited_until_us.contains_key(&pass.account)
+            && self.invited_until_us.contains_key(&pass.account)
     }
 }
 

@@ -6,6 +6,7 @@ use crate::by::Via;
 use crate::caller::{Caller, CallerKind, Lacks};
 use crate::calls::rights_of as rights_of_call;
 use crate::check::refuse;
+use crate::messages;
 use crate::pass::{Digest, Pass};
 use crate::right::{Right, Rights};
 use crate::room::Access;
@@ -50,7 +51,7 @@ impl Access {
     /// Who calls. The refusal says what ended the sign-in or token.
     pub fn caller(&self, asked: &Asked<'_>) -> Result<Caller, Refusal> {
         let Some(pass) = self.passes.get(&asked.token) else {
-            return refuse("nobody here has this token: sign in again, or ask for another one");
+            return refuse(messages::unknown_token());
         };
         self.bearer(pass, asked)
     }
@@ -58,7 +59,7 @@ impl Access {
     /// The caller of a long-running call as they stand now; refused if their sign-in or token has ended.
     pub fn renew(&self, caller: &Caller, now_us: i64) -> Result<Caller, Refusal> {
         let Some(pass) = caller.pass().and_then(|id| self.passes.by_id(id)) else {
-            return refuse(format!("the sign-in or token of {} has ended", caller.name));
+            return refuse(messages::session_ended(&caller.name));
         };
         let asked =
             Asked { from: caller.from, purpose: &caller.purpose, now_us, ..Asked::default() };
@@ -217,11 +218,13 @@ impl Access {
         }
         if caller.kind == CallerKind::Person && caller.may(Right::BreakGlass).is_ok() {
             let (name, area) = (&caller.name, &caller.area);
-            return refuse(format!(
-                "{name} sees nobody {resident:?} in {area}: in an emergency, break the glass and say why"
+            return refuse(messages::outside_regions_without_glass(
+                name,
+                resident,
+                area.to_string(),
             ));
         }
         may?;
-        refuse(format!("{} sees nobody {resident:?} in {}", caller.name, caller.area))
+        refuse(messages::outside_regions(&caller.name, resident, caller.area.to_string()))
     }
 }

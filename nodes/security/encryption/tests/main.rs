@@ -6,5 +6,4 @@
     reason = "a test may stop at once"
 )]
 
-mod cost;
 mod files;

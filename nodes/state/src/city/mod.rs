@@ -59,7 +59,7 @@ pub enum CityStep {
 fn check_text(what: &str, text: &str) -> Result<(), Refusal> {
     if text.chars().count() > TEXT_CHARS_MAX || text.contains(char::is_control) {
         let limit = format!("{what} is one line of at most {TEXT_CHARS_MAX} characters");
-        return Err(Refusal::Invalid(limit));
+        return Err(Refusal::invalid(limit));
     }
     Ok(())
 }

@@ -67,13 +67,13 @@ pub(super) fn apply(
             taken.filter(|it| !["withdrawn", "retired", "refused", "replaced"].contains(it))
         {
             let why = format!("{name} was taken and is {now}: withdraw, retire or remove it first");
-            return Err(Refusal::Precondition(why));
+            return Err(Refusal::precondition(why));
         }
     } else if state_of(state, &answer).is_none() {
-        return Err(Refusal::Precondition(format!("push or install {name} first")));
+        return Err(Refusal::precondition(format!("push or install {name} first")));
     }
     if before.is_none() && state.city.answers.len() >= ANSWERS_MAX {
-        return Err(Refusal::Exhausted(format!("a district answers at most {ANSWERS_MAX} offers")));
+        return Err(Refusal::exhausted(format!("a district answers at most {ANSWERS_MAX} offers")));
     }
     let entry = Seen { detail: format!("{name} {}", answer.version), ..entry };
     state.city.answers.insert(id, answer);

@@ -140,13 +140,13 @@ impl Transfers {
 }
 
 fn refuse<T>(why: String) -> Result<T, Refusal> {
-    Err(Refusal::Precondition(why))
+    Err(Refusal::precondition(why))
 }
 
 /// Refuses somebody who is not this district's to hand over.
 pub fn check_may_leave(state: &State, key: &str) -> Result<(), Refusal> {
     if !state.rows().has("resident", key.as_bytes()) {
-        Err(Refusal::NotFound(format!("no resident \"{key:.64}\"")))
+        Err(Refusal::not_found(schema::text::shared::no_resident(key)))
     } else if !state.lives_here(key) {
         refuse(format!("{key} has died or moved away"))
     } else if state.is_restricted(key) || state.registers.forgotten.has(key) {
@@ -169,10 +169,10 @@ fn check_may_arrive(state: &State, key: &str, placement: &Placement) -> Result<(
     let (table, place) = match (placement.household.as_str(), placement.dwelling.as_str()) {
         (household, "") if !household.is_empty() => ("household", household),
         ("", dwelling) if !dwelling.is_empty() => ("dwelling", dwelling),
-        _ => return Err(Refusal::Invalid("give either a household or a dwelling".to_owned())),
+        _ => return Err(Refusal::invalid("give either a household or a dwelling")),
     };
     if !state.rows().has(table, place.as_bytes()) {
-        Err(Refusal::NotFound(format!("no {table} \"{place:.64}\"")))
+        Err(Refusal::not_found(format!("no {table} \"{place:.64}\"")))
     } else if !state.population().is_alive(key) {
         refuse("the receiving district has this person as dead".to_owned())
     } else if state.is_restricted(key) || state.registers.forgotten.has(key) {
@@ -197,7 +197,7 @@ pub(super) fn apply(
         (Some(known), TransferStep::Open(_)) => known,
         (None, TransferStep::Open(new)) => open(state, at, new)?,
         (Some(known), step) => advance(state, at, known, step)?,
-        (None, _) => return Err(Refusal::NotFound(format!("no handover \"{id:.64}\""))),
+        (None, _) => return Err(Refusal::not_found(format!("no handover \"{id:.64}\""))),
     };
     if before.as_ref() == Some(&transfer) {
         return Ok(());
@@ -231,7 +231,7 @@ fn open(state: &State, at: At, mut new: Transfer) -> Result<Transfer, Refusal> {
     if transfers.open.len() >= OPEN_MAX || transfers.all.len() >= ALL_MAX {
         let limit =
             format!("a district has at most {OPEN_MAX} open handovers, and {ALL_MAX} in all");
-        return Err(Refusal::Exhausted(limit));
+        return Err(Refusal::exhausted(limit));
     }
     check_text("a note", &new.note)?;
     if new.is_incoming {
@@ -265,7 +265,7 @@ fn advance(
     match (it.is_incoming, it.stage, step) {
         (true, Offered | Accepted, TransferStep::Accept { placement, resident }) => {
             if !resident.is_empty() && !state.rows().has("resident", resident.as_bytes()) {
-                return Err(Refusal::NotFound(format!("no resident \"{resident:.64}\"")));
+                return Err(Refusal::not_found(schema::text::shared::no_resident(&resident)));
             }
             check_may_arrive(state, &resident, &placement)?;
             (it.stage, it.placement, it.resident) = (Accepted, placement, resident);
@@ -393,7 +393,7 @@ fn mark_moved(state: &mut State, at: At, key: &str, at_us: i64) -> Result<(), Re
     };
     let mut cells = vec![Cell::Null; table.columns.len()];
     (cells[0], cells[status]) = (Cell::text(key), Cell::text(MOVED));
-    let row = encode_row(&cells).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    let row = encode_row(&cells).map_err(|error| Refusal::invalid(error.to_string()))?;
     let row = FeedRow { seq: 0, time_us: winning_time(state, key, at_us), row };
     write(state, at, &[(table.name.to_owned(), ToldRow { row, said: bit(status), gone: false })])
 }

@@ -55,9 +55,16 @@ const TABLE: &[(Level, Entry)] = &[
     (Level::DIGESTS, entry!("payouts" Positional payouts)),
     (Level::DIGESTS, entry!("canteen" Positional canteen)),
     (Level::DIGESTS, entry!("access" Positional access)),
-    (Level::DIGESTS, entry!("access_extension" Positional |from| from.access.extension(),
-        |to, it| to.access.restore_extension(it))),
-    (Level::DIGESTS, entry!("subsidies_underway" Positional underway)),
+    (Level::DIGESTS, entry!("access_extension" Positional
+        |from| Some(&from.access).filter(|it| it.roles.is_upgraded)
+            .map(|it| (&it.authenticators, &it.invited_until_us, &it.feeds)),
+        |to, it| {
+            (to.access.authenticators, to.access.invited_until_us, to.access.feeds) = it;
+            to.access.roles.is_upgraded = true;
+        })),
+    (Level::DIGESTS, entry!("subsidies_underway" Positional
+        |from| Some((&from.underway.matching, &from.claims.lists, &from.payouts.kept, &from.underway.drafting)),
+        |to, it| (to.underway.matching, to.claims.lists, to.payouts.kept, to.underway.drafting) = it)),
     (Level::DIGESTS, entry!("forgotten" Positional forgotten)),
     (Level::DIGESTS, entry!("saved" Positional saved)),
     (Level::PRIVACY, entry!("event_kinds" Positional |from| Some(&from.kinds), |to, it| *to.features.kinds_mut() = it)),
@@ -71,7 +78,16 @@ const TABLE: &[(Level, Entry)] = &[
     (Level::CITY, entry!("identities" Positional identities)),
     (Level::CITY, entry!("imports" Positional imports)),
     (Level::CITY, entry!("register_past" Positional |from| Some(&from.past), |to, it| to.parts.rows.past = it)),
-    (Level::CITY, entry!("benefits_owed" Positional underway.owed)),
+    (Level::CITY, entry!("benefits_owed" Positional
+        |from| Some(&from.payouts).map(|it| (&from.claims.bases, &from.claims.dossiers, &from.underway.pending,
+            it.is_upgraded, &it.placed, &it.payees, &it.reviews, &it.sealed, &it.funded_by, &it.recoveries,
+            &it.decided, &it.written_off, &it.handled_by)),
+        |to, read| {
+            let it = &mut to.payouts;
+            (to.claims.bases, to.claims.dossiers, to.underway.pending,
+                it.is_upgraded, it.placed, it.payees, it.reviews, it.sealed, it.funded_by, it.recoveries,
+                it.decided, it.written_off, it.handled_by) = read;
+        })),
     (Level::CITY, entry!("packs" Positional saved.packs)),
     (Level::CITY, entry!("desk" Positional desk)),
     (Level::CITY, entry!("retention" Positional retention)),
@@ -109,7 +125,7 @@ const TABLE: &[(Level, Entry)] = &[
         |to, it| to.parts.registry.restore_footprints(it))),
     (Level::V1, entry!("restores" Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
         |to, it| (to.parts.ledger.restores, to.imports.id_floor) = it)),
-    (Level::V1, entry!("successions" Tagged underway.owed.bases.succeeded)),
+    (Level::V1, entry!("successions" Tagged claims.bases.succeeded)),
     (Level::V1, entry!("sample_summaries" Positional |from| Some(&from.samples.summaries),
         |to, it| to.features.samples_mut().summaries = it)),
 ];

@@ -26,7 +26,7 @@ fn set_rules(_: &mut State) {}
 fn convert(state: &mut State, at: At, _: Level) {
     let subsidies = &mut state.subsidies;
     state.registers.rows.past.is_kept = true;
-    subsidies.payouts.extend();
+    subsidies.payouts.upgrade();
     subsidies.claims.begin_dating(Date::at(at.time_us, &subsidies.claims.zone).month());
 }
 

@@ -22,6 +22,12 @@ pub(crate) const UNCHECKED_DESK_STEPS: OldRule = RULE;
 pub(crate) const FAULTS_OPEN_AFTER_THE_BATCH: OldRule = RULE;
 /// The newest packet of a summarized watch is not kept.
 pub(crate) const NO_LAST_PACKETS: OldRule = RULE;
+/// The ledger takes nothing about an entity of any kind whose key is that of an erased resident.
+pub(crate) const ERASED_KEY_OF_ANY_KIND: OldRule = RULE;
+/// A restriction leaves out the keys that were merged into the person.
+pub(crate) const RESTRICTION_MISSES_DUPLICATES: OldRule = RULE;
+/// The text of a category is not recorded.
+pub(crate) const NO_CATEGORY_TEXTS: OldRule = RULE;
 /// A position is as old as its event.
 pub(crate) const IGNORES_POSITION_TIME: OldRule = RULE;
 /// An erasure leaves mentions of the person in other people's rows.
@@ -36,6 +42,10 @@ pub(crate) const FIRST_PASSWORD_STAYS: OldRule = RULE;
 pub(crate) const NEW_WATCHES_ARE_MATS: OldRule = RULE;
 /// A flapping sensor ends a check-in, and a call for help counts only from a device that was asked.
 pub(crate) const UNCHECKED_ANSWERS: OldRule = RULE;
+/// Errors, histories and reasons are stored as English sentences.
+pub(crate) const STORES_SENTENCES: OldRule = RULE;
+/// A view's name means its newest version from the push on.
+pub(crate) const VIEWS_NEED_NO_ACTIVATION: OldRule = RULE;
 /// Snapshots are written as `layouts.rs` has them.
 pub(crate) const POSITIONAL_SNAPSHOTS: OldRule = RULE;
 
@@ -44,6 +54,8 @@ fn set_rules(state: &mut State) {
     state.cases.old_rules.accepts_stale_steps = true;
     state.cases.old_rules.has_simple_check_ins = true;
     state.registers.old_rules.ignores_repeats = true;
+    state.registers.old_rules.declared_columns_max = Some(40);
+    state.features.kinds_mut().has_old_limits = true;
 }
 
 fn convert(state: &mut State, _: At, before: Level) {

@@ -5,6 +5,7 @@
 //!
 //! Each file has the rules that ended with its level. Other code asks for one by name, and names no level.
 
+pub(crate) mod commands;
 pub(crate) mod layouts;
 mod level_0;
 mod level_10;
@@ -72,6 +73,7 @@ pub(crate) fn set_old_rules(state: &mut State) {
     let level = state.level;
     let columns_of_level = (level < Level::NEWEST).then_some(level.0);
     state.registers.old_rules = registers::OldRules { columns_of_level, ..Default::default() };
+    state.features.kinds_mut().has_old_limits = false;
     state.cases.old_rules = cases::OldRules::default();
     state.subsidies.claims.old_rules = claims::OldRules::default();
     for release in RELEASES.iter().filter(|it| level <= it.level) {

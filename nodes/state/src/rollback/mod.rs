@@ -48,7 +48,8 @@ pub struct Statement {
 /// Makes payouts wait for a person. Any restore may lack the last batch.
 pub fn hold_payouts(state: &mut State) -> Option<String> {
     let hold = &mut state.subsidies.payouts.restore_hold;
-    (!old::NO_SUBSIDIES.applies(state.level)).then(|| hold.get_or_insert_default().explain())
+    (!old::NO_SUBSIDIES.applies(state.level))
+        .then(|| hold.get_or_insert_default().explain().to_string())
 }
 
 impl Rollback {
@@ -183,9 +184,9 @@ impl Rollback {
         let later = &self.later;
         let batches = self.hold.batches().map(|it| {
             let state = later.subsidies.payouts.batch(&it.id).unwrap_or(it).state.as_str();
-            let (yuan, fen) = (it.fen / 100, it.fen % 100);
+            let yuan = schema::money::yuan(it.fen);
             format!(
-                "held: batch {} of {} was {state}: {} lines, {yuan}.{fen:02} yuan",
+                "held: batch {} of {} was {state}: {} lines, {yuan} yuan",
                 it.id, it.month, it.lines
             )
         });
@@ -243,7 +244,7 @@ impl Rollback {
 }
 
 fn upsert(table: &str, row: &[Cell]) -> Result<Command, Refusal> {
-    let row = encode_row(row).map_err(|error| Refusal::Invalid(error.to_string()))?;
+    let row = encode_row(row).map_err(|error| Refusal::invalid(error.to_string()))?;
     Ok(Command::UpsertRows { table: table.to_owned(), rows: vec![row] })
 }
 
@@ -254,7 +255,7 @@ fn apply_all(restored: &mut State, moment: At, commands: Vec<Command>) -> Result
     let applied = commands.into_iter().try_for_each(|command| {
         let reply =
             restored.apply(moment, &[command.encode()]).and_then(|it| Reply::decode(&it.concat()));
-        match reply.map_err(|error| Refusal::Invalid(error.to_string()))? {
+        match reply.map_err(|error| Refusal::invalid(error.to_string()))? {
             Reply::Refused(refusal) => Err(refusal),
             _ => Ok(()),
         }

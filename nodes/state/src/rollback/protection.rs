@@ -66,8 +66,9 @@ fn refused_check_ins(
 
 fn open_cases(restored: &mut State, later: &State, moment: At) -> Vec<String> {
     let (at, triage) = (At { time_us: later.clock_us, ..moment }, later.triage());
-    let opened =
-        restored.write_cases(|it| cases::carry_over(it, at, (&later.cases.alerts, &triage)));
+    let opened = restored.level.with_texts(|| {
+        restored.write_cases(|it| cases::carry_over(it, at, (&later.cases.alerts, &triage)))
+    });
     let mut lines = Vec::new();
     for (case, is_kept) in opened {
         let id = &case.alert_id;

@@ -75,9 +75,8 @@ pub(super) fn of(command: &Command) -> Treatment {
             | CityStep::RecordPublication { .. }
             | CityStep::RecordProblem { .. } => Upkeep,
         },
-        C::IngestEvents { .. } | C::IngestSamples { .. } | C::IngestAndCapture { .. } => {
-            Undone("events")
-        }
+        C::IngestEvents { .. } | C::IngestAndCapture { .. } => Undone("events"),
+        C::CorrectEvents(_) => Undone("corrections of events"),
         C::UpsertRows { .. } | C::LoadRows { .. } | C::TellRows { .. } => ROWS,
         C::StepImport(step) => match **step {
             ImportStep::Begin { .. }
@@ -89,10 +88,9 @@ pub(super) fn of(command: &Command) -> Treatment {
         C::StepVault(VaultStep::Rewrap(_) | VaultStep::Set { .. }) => {
             Undone("changes of the identity vault")
         }
-        C::StepCase(_) | C::StepSeenCase(..) | C::BeginSilence(_) | C::EndSilence { .. } => CASES,
+        C::StepCase(_) | C::BeginSilence(_) | C::EndSilence { .. } => CASES,
         C::StepDesk(step) => of_desk(step),
         C::StepCheckIn(step) => match **step {
-            CheckInStep::SetLinkage { .. } => RULES,
             CheckInStep::Report(_) => CASES,
             CheckInStep::ReserveCall { .. } | CheckInStep::ReleaseCall { .. } => Upkeep,
             CheckInStep::SetRescueNote { .. } => ROWS,
@@ -105,15 +103,15 @@ pub(super) fn of(command: &Command) -> Treatment {
             Undone("changes of policies")
         }
         C::PushModel(_)
-        | C::PushDetector(..)
         | C::StepModel(_)
         | C::AssignModel { .. }
+        | C::LabelModel(_)
+        | C::ActivateView(_)
         | C::PushView { .. }
         | C::RetireView { .. } => Undone("changes of models and views"),
-        C::RecordDecision(_)
-        | C::RecordReview(_)
-        | C::RecordOutcome { .. }
-        | C::RecordNamedOutcome { .. } => Undone("decisions, reviews and outcomes"),
+        C::RecordDecision(_) | C::RecordReview(_) | C::RecordOutcome { .. } => {
+            Undone("decisions, reviews and outcomes")
+        }
         C::SetLinkage { .. } | C::SetRoster { .. } | C::PushRules(_) => RULES,
         C::StepSaved { step, .. } => match **step {
             SavedStep::Push { .. } | SavedStep::Rename { .. } | SavedStep::Drop { .. } => SAVED,
@@ -121,8 +119,8 @@ pub(super) fn of(command: &Command) -> Treatment {
         C::StepPack(_) => SAVED,
         C::DeclareFeed(_)
         | C::SetFeedReading { .. }
-        | C::DeclareKind(_)
-        | C::DeclareBodyKind(_)
+        | C::DeclareKind { .. }
+        | C::ChangeKinds(_)
         | C::SetListAnswers { .. }
         | C::SetSampleRetention { .. }
         | C::SetSampleSummaries(_)
@@ -137,13 +135,12 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::CheckState { .. }
         | C::ReportState { .. }
         | C::ReportModel(_)
-        | C::ReportMeasuredModel(..)
         | C::CompareModel { .. }
         | C::RecordWatch(_)
         | C::RecordScores { .. }
         | C::StoreScores(_)
-        | C::StoreScoresWithBases(..)
         | C::RecordServed(_)
+        | C::ReleaseCaptures(_)
         | C::RecordDeadLetters(_)
         | C::ReportUnreadable(_)
         | C::Backfill { .. }
@@ -153,12 +150,6 @@ pub(super) fn of(command: &Command) -> Treatment {
         | C::RecordSourceProgress { .. }
         | C::NoteCovered(_)
         | C::RouteNotices(_) => Upkeep,
-        C::SetRules(never)
-        | C::RegisterModel(never)
-        | C::ChangeModel(never)
-        | C::ActOnAlert(never)
-        | C::IngestRows(never)
-        | C::FeedRows(never) => match *never {},
     }
 }
 

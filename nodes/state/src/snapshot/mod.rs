@@ -75,6 +75,8 @@ pub struct FrozenState {
     pub(crate) level: Level,
     pub(crate) parts: Parts<FrozenRows, Order>,
     pub(crate) readings: Order,
+    pub(crate) corrected: (u64, Order),
+    pub(crate) repairs: features::repair::Repairs,
     pub(crate) past: registers::Past,
     pub(crate) features: FrozenStore,
     pub(crate) kinds: Kinds,
@@ -103,6 +105,7 @@ pub(crate) struct Content {
     pub(crate) level: Level,
     pub(crate) parts: Parts<Rows, Dedup>,
     pub(crate) readings: Dedup,
+    pub(crate) corrected: crate::corrections::Corrected,
     pub(crate) features: Store,
     pub(crate) texts: PolicyTexts,
     pub(crate) claims: Claims,
@@ -176,6 +179,8 @@ impl State {
             sources: registers.sources.clone(),
             seals: self.seals.clone(),
             readings: self.readings.freeze(),
+            corrected: (self.corrected.last_index, self.corrected.versions.freeze()),
+            repairs: self.features.repairs.clone(),
         }
     }
 
@@ -251,6 +256,7 @@ impl State {
             seals: content.seals,
             dedup: parts.dedup,
             readings: content.readings,
+            corrected: content.corrected,
             checks: parts.checks,
             once: parts.once,
             events_total: parts.events_total,

@@ -5,6 +5,7 @@ use super::table::{self, Entry};
 use super::{Content, VERSION};
 use crate::migrate::{layouts, old};
 use registers::{Runner, restore_rows};
+use schema::text::with_plain_texts;
 use std::io::{Read, Result};
 
 /// Derives the hierarchy of regions, which rules and access need.
@@ -54,8 +55,8 @@ pub(super) fn read(from: &mut dyn Read, run: Runner) -> Result<Content> {
     let mut version = [0];
     from.read_exact(&mut version).map_err(|_| damaged("it is empty"))?;
     let content = match version {
-        [layouts::WHOLE] => layouts::read_whole(from)?,
-        [layouts::SECTIONS] => read_sections(from, layouts::find, run)?,
+        [layouts::WHOLE] => with_plain_texts(true, || layouts::read_whole(from))?,
+        [layouts::SECTIONS] => with_plain_texts(true, || read_sections(from, layouts::find, run))?,
         [VERSION] => read_sections(from, table::find, run)?,
         [newer] if newer > VERSION => {
             return Err(damaged(format!(

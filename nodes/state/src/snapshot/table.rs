@@ -6,7 +6,6 @@ use crate::{Level, migrate};
 use features::Store;
 use rules::Rules;
 use std::io::{Result, Write};
-use std::sync::Arc;
 
 pub(crate) struct Entry {
     pub(crate) name: &'static str,
@@ -81,13 +80,16 @@ const TABLE: &[Entry] = &[
     entry!("tombstones" Positional parts.tombstones),
     entry!("dead_letters" Positional parts.dead_letters),
     entry!("register_past" Positional |from| Some(&from.past), |to, it| to.parts.rows.past = it),
-    entry!("identities" Positional identities),
-    entry!("imports" Positional imports),
+    entry!("identities" Tagged identities),
+    entry!("imports" Tagged imports),
     entry!("forgotten" Tagged forgotten),
     entry!("sources" Tagged sources),
     // Features.
     FEATURES,
     entry!("event_kinds" Positional |from| Some(&from.kinds), |to, it| *to.features.kinds_mut() = it),
+    entry!("record_kinds" Tagged |from| Some(&from.kinds.details).filter(|it| !it.is_empty()),
+        |to, it| to.features.kinds_mut().details = it),
+    entry!("body_kinds" Tagged |from| Some(from.kinds.bodies), |to, it| to.features.kinds_mut().bodies = it),
     entry!("samples" Positional |from| Some(&from.samples), |to, it| *to.features.samples_mut() = it),
     entry!("sample_marks" Tagged |from| Some(&from.samples.marks),
         |to, it| to.features.samples_mut().marks = it),
@@ -98,19 +100,8 @@ const TABLE: &[Entry] = &[
     // Rules.
     entry!("rules" Positional |from| Some((from.parts.rules.to_text(), &from.parts.rule_history)),
         |to, (text, past)| (to.parts.rules, to.parts.rule_history) = (Rules::parse(text).map_err(damaged)?, past)),
-    entry!("conditions" Positional parts.conditions),
-    entry!("previous_readings" Positional parts.conditions.previous),
-    entry!("attribution" Tagged
-        |from| Some(&from.parts.conditions).map(|it| (&it.bodies, &it.previous.dropped_totals, from.kinds.bodies)),
-        |to, it| {
-            let kept = &mut to.parts.conditions;
-            (kept.bodies, kept.previous.dropped_totals, to.features.kinds_mut().bodies) = it;
-        }),
-    entry!("pauses" Tagged parts.conditions.pauses),
-    entry!("device_states" Positional parts.conditions.states),
-    entry!("unread_samples" Tagged parts.conditions.states.faults.unread),
-    entry!("signs" Tagged parts.conditions.signs),
-    entry!("door_nights" Positional parts.conditions.door_nights),
+    entry!("conditions" Tagged parts.conditions),
+    entry!("repairs" Tagged |from| Some(&from.repairs).filter(|it| !it.is_empty()), |to, it| to.features.repairs = it),
     // It follows all that the store consists of.
     entry!("backfill" Positional |from| from.backfill.as_ref().map(|(job, side)| (job, bytes_of(side))),
         |to, (job, side)| to.features.restore_backfill(job, side).map_err(damaged)?),
@@ -118,8 +109,6 @@ const TABLE: &[Entry] = &[
     entry!("alerts" Tagged |from| Some((&from.parts.alerts, from.parts.alerts_total)),
         |to, it| (to.parts.alerts, to.parts.alerts_total) = it),
     entry!("casework" Tagged parts.casework),
-    entry!("check_in_policy" Tagged |from| Some(&from.parts.casework.linkage.check_in),
-        |to, it| Arc::make_mut(&mut to.parts.casework.linkage).check_in = it),
     entry!("desk" Tagged desk),
     // Models and decisions.
     entry!("models" Tagged
@@ -136,32 +125,25 @@ const TABLE: &[Entry] = &[
     entry!("score_bases" Positional
         |from| from.parts.scores.all.as_ref().map(scores::LatestScores::bases),
         |to, it| to.parts.scores.all.get_or_insert_default().restore_bases(it)),
-    entry!("watched" Positional parts.watched),
-    entry!("ledger" Positional parts.ledger),
-    entry!("restores" Tagged |from| Some((&from.parts.ledger.restores, from.imports.id_floor)),
-        |to, it| (to.parts.ledger.restores, to.imports.id_floor) = it),
+    entry!("watched" Tagged parts.watched),
+    entry!("ledger" Tagged parts.ledger),
     // Subsidies.
     entry!("policies" Tagged texts),
-    entry!("claims" Positional claims),
-    entry!("payouts" Positional payouts),
-    entry!("payouts_waiting" Tagged payouts.waiting),
-    entry!("restore_hold" Tagged |from| from.payouts.restore_hold.as_ref(),
-        |to, it| to.payouts.restore_hold = Some(it)),
+    entry!("claims" Tagged claims),
+    entry!("payouts" Tagged payouts),
     entry!("canteen" Tagged canteen),
-    entry!("subsidies_underway" Positional underway),
-    entry!("benefits_owed" Positional underway.owed),
-    entry!("successions" Tagged underway.owed.bases.succeeded),
+    entry!("subsidies_underway" Tagged underway),
     // The site.
-    entry!("settings" Tagged underway.settings),
     entry!("access" Tagged access),
     entry!("saved" Tagged saved),
     entry!("lake" Tagged seals),
     entry!("retention" Tagged retention),
-    entry!("city" Tagged |from| Some((&from.city, &from.claims.arrivals)),
-        |to, it| (to.city, to.claims.arrivals) = it),
+    entry!("city" Tagged city),
     // Retries and checks.
     entry!("events" Positional parts.dedup),
     entry!("readings" Positional readings),
+    entry!("corrected" Positional |from| Some(&from.corrected).filter(|it| it.0 > 0),
+        |to, it| (to.corrected.last_index, to.corrected.versions) = it),
     entry!("once" Positional parts.once),
     entry!("checks" Positional parts.checks),
 ];
@@ -194,7 +176,7 @@ impl FrozenState {
     /// Writes the state; the same state gives the same bytes on every node.
     pub fn write(&self, to: &mut dyn Write) -> Result<()> {
         if migrate::old::POSITIONAL_SNAPSHOTS.applies(self.level) {
-            return migrate::layouts::write(self, to);
+            return self.level.with_texts(|| migrate::layouts::write(self, to));
         }
         to.write_all(&[VERSION])?;
         for entry in TABLE {

@@ -1,5 +1,6 @@
 //! Takes people's steps through the office's procedure.
 
+use super::messages;
 use super::{Subsidies, declared};
 use crate::{Reply, State};
 use claims::{Application, Books, CaseStep, Claim, ClaimStep, Claims, Note, Progress};
@@ -18,7 +19,7 @@ pub fn files(subsidies: &Subsidies) -> impl Iterator<Item = [u8; 32]> {
         .blobs
         .iter()
         .copied()
-        .chain(subsidies.payouts.extension.files().map(|it| it.blob))
+        .chain(subsidies.payouts.files().map(|it| it.blob))
         .chain(subsidies.payouts.waiting.files().map(|it| it.blob))
         .chain(
             subsidies
@@ -36,13 +37,13 @@ pub(crate) fn step_one(state: &mut State, at: At, step: ClaimStep) -> Result<Cla
     }
     let id = step.claim().to_owned();
     carry_out(state, at, CaseStep::Claim(step))?;
-    state.subsidies.claims.get(&id).cloned().ok_or(Refusal::NotFound(id))
+    state.subsidies.claims.get(&id).cloned().ok_or(Refusal::not_found(id))
 }
 
 /// Each step succeeds or fails by itself.
 pub(crate) fn step_all(state: &mut State, at: At, steps: Vec<CaseStep>) -> Reply {
     if steps.len() > CASE_STEPS_MAX {
-        return Reply::Refused(Refusal::Invalid(format!(
+        return Reply::Refused(Refusal::invalid(format!(
             "a command has at most {CASE_STEPS_MAX} steps"
         )));
     }
@@ -82,7 +83,7 @@ fn checked(state: &State, at: At, mut step: CaseStep) -> Result<CaseStep, Refusa
         let is_known = state.rows().has("resident", key.as_bytes());
         is_known
             .then_some(())
-            .ok_or_else(|| Refusal::NotFound(format!("no resident {key:?} is registered")))
+            .ok_or_else(|| Refusal::not_found(schema::text::shared::resident_not_registered(key)))
     };
     let open = |application: &mut Application, at| {
         registered(&application.resident)?;
@@ -107,15 +108,13 @@ fn checked(state: &State, at: At, mut step: CaseStep) -> Result<CaseStep, Refusa
             open(application, at)?;
             let Application { resident, policy, .. } = application;
             if state.is_restricted(resident) {
-                return Err(Refusal::Precondition(format!(
-                    "{resident} is restricted, and has to apply in person"
+                return Err(Refusal::precondition(messages::applicant_restricted(
+                    resident.as_str(),
                 )));
             }
             if matches!(**grant, ClaimStep::Grant(..)) && is_paid_elsewhere(state, policy, resident)
             {
-                return Err(Refusal::Precondition(
-                    "the register `subsidy` has this grant: take it over".to_owned(),
-                ));
+                return Err(Refusal::precondition(messages::grant_in_register()));
             }
         }
         CaseStep::Note(said, Note::Attach(document), _) => {
@@ -123,9 +122,7 @@ fn checked(state: &State, at: At, mut step: CaseStep) -> Result<CaseStep, Refusa
                 state.subsidies.claims.get(&said.claim).map_or("", |it| it.resident.as_str());
             if !entitlements::housemates(state.rows(), applicant).contains(&document.about.as_str())
             {
-                return Err(Refusal::Invalid(
-                    "a document is about the applicant or a member of the household".to_owned(),
-                ));
+                return Err(Refusal::invalid(messages::document_about_stranger()));
             }
             registered(&document.about)?;
         }

@@ -41,7 +41,7 @@ pub(super) fn checked(
         _ => (&[][..], claim.map_or(today, |claim| claim.applied).month()),
     };
     let facts = declared::check(policy, new, since, members)
-        .map_err(|error| Refusal::Invalid(format!("policy {}: {error}", policy.id)))?;
+        .map_err(|error| Refusal::invalid(error.under(&policy.id)))?;
     let mut step = step.clone();
     match &mut step {
         ClaimStep::Open(it) => it.facts = facts,

@@ -3,6 +3,7 @@
 //! In a large district that is worked off over several entries of the log, so that none of them holds it up. Nobody
 //! sees the list or the batch before it is whole.
 
+use super::messages;
 use super::recomputing::{Pass, advance};
 use super::{Answers, Subsidies, answers};
 use claims::{Books, Claims};
@@ -10,7 +11,7 @@ use ledger::Ledger;
 use payouts::Done;
 use policies::Month;
 use registers::Rows;
-use schema::{At, Changes, Refusal};
+use schema::{At, Changes, Refusal, Text};
 use serde::{Deserialize, Serialize};
 
 /// So many grants are looked at within one entry, and so many applications are asked for what is due.
@@ -32,7 +33,7 @@ pub(super) struct Entry<'a> {
 
 /// A batch that is being drafted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Drafting {
+pub(crate) struct Drafting {
     batch: String,
     month: payouts::Month,
     actor: String,
@@ -62,7 +63,7 @@ impl Drafting {
 }
 
 fn month_of(month: payouts::Month) -> Result<Month, Refusal> {
-    Month::parse(&month.to_string()).ok_or_else(|| Refusal::Invalid(format!("{month} is no month")))
+    Month::parse(&month.to_string()).ok_or_else(|| Refusal::invalid(format!("{month} is no month")))
 }
 
 /// The first list that a batch looks at: what came back from the bank or left a batch stands in those before.
@@ -77,11 +78,11 @@ fn is_due(claims: &Claims, due: &claims::Due<'_>, next: Month) -> bool {
     last.is_none_or(|last| due.month <= last)
 }
 
-fn nothing_due(refusal: Refusal, next: Month) -> Refusal {
+fn nothing_due(refusal: Refusal, month: payouts::Month, next: Month) -> Refusal {
     match refusal {
-        Refusal::Precondition(said) if said.starts_with("nothing is due") => Refusal::Precondition(
-            format!("{said}; what was decided after its list was drawn up comes with {next}"),
-        ),
+        Refusal::Precondition(said) if said == payouts::messages::nothing_to_draft(month) => {
+            Refusal::precondition(Text::join([said, messages::due_with_next_list(next)], "; "))
+        }
         other => other,
     }
 }
@@ -110,9 +111,8 @@ impl Subsidies {
         match &self.drafting {
             Some(known) if is_it(known) => {}
             Some(other) if other.goes_on() => {
-                let said =
-                    format!("batch {} is being drafted: one comes after the other", other.batch);
-                return Err(Refusal::Precondition(said));
+                let said = messages::batch_being_drafted(&other.batch);
+                return Err(Refusal::precondition(said));
             }
             _ => self.begin(entry, (batch, month, actor))?,
         }
@@ -120,7 +120,7 @@ impl Subsidies {
         match self.drafting.take() {
             None => {
                 let drafted = self.payouts.may_draft(batch, month, actor)?;
-                let none = || Refusal::NotFound(format!("there is no batch {batch:?}"));
+                let none = || Refusal::not_found(format!("there is no batch {batch:?}"));
                 drafted.map(|batch| Done::Batch(Box::new(batch))).ok_or_else(none)
             }
             Some(Drafting { stage: Stage::Refused(refusal), .. }) => Err(refusal),
@@ -141,9 +141,7 @@ impl Subsidies {
         let stage = if self.claims.is_dated() {
             let last = policies::Date::at(entry.at.time_us, &self.claims.zone).month().plus(1);
             if list > last {
-                return Err(Refusal::Precondition(format!(
-                    "{last} is the last month that can be drafted now"
-                )));
+                return Err(Refusal::precondition(messages::draft_month_too_late(last)));
             }
             super::recomputing::plan(self, entry.at);
             self.pending.leave_to_draft();
@@ -203,7 +201,8 @@ impl Subsidies {
             match self.payouts.end_draft(entry.at, entry.changes) {
                 Ok(_) => return,
                 Err(refusal) => {
-                    drafting.stage = Stage::Refused(nothing_due(refusal, self.next_list(list)));
+                    let next = self.next_list(list);
+                    drafting.stage = Stage::Refused(nothing_due(refusal, drafting.month, next));
                 }
             }
         }

@@ -6,6 +6,7 @@ pub(crate) mod casework;
 mod circumstances;
 mod declared;
 mod drafting;
+mod messages;
 pub(crate) mod outlook;
 mod paying;
 mod recomputing;
@@ -19,10 +20,10 @@ pub(crate) use settings::{change_setting, share_zone};
 
 use super::{Level, Reply, State};
 use crate::migrate::old;
-use claims::{Books, Claim, ClaimStep, Claims, Lists};
+use claims::{Books, Claim, ClaimStep, Claims};
 use drafting::{Drafting, Entry};
 use entitlements::{Entitlements, Matched, Matching, Money, PolicyTexts, Records};
-use payouts::{BatchState, Canteen, Diner, Done, Kept, Meal, MealOutcome, PayoutStep, Payouts};
+use payouts::{BatchState, Canteen, Diner, Done, Meal, MealOutcome, PayoutStep, Payouts};
 use policies::{Month, Together};
 use registers::Rows;
 use schema::table::Cell;
@@ -53,19 +54,13 @@ pub struct Subsidies {
     pending: recomputing::Pending,
 }
 
-/// What a snapshot has of subsidies beside the rooms themselves: what is worked off over several entries, and what
-/// came to a room whose form stays.
+/// What a snapshot has of subsidies beside the rooms themselves: what is worked off over several entries.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Underway {
-    matching: Option<Matching>,
-    lists: Lists,
-    kept: Kept,
-    drafting: Option<Drafting>,
-    /// Stored in a later section of its own.
-    #[serde(skip)]
+    pub(crate) matching: Option<Matching>,
+    pub(crate) drafting: Option<Drafting>,
+    pub(crate) pending: recomputing::Pending,
     pub(crate) settings: Settings,
-    #[serde(skip)]
-    pub(crate) owed: recomputing::Owed,
 }
 
 impl Subsidies {
@@ -73,12 +68,9 @@ impl Subsidies {
     pub(crate) fn restore(
         texts: PolicyTexts,
         (claims, payouts, canteen): (Claims, Payouts, Canteen),
-        Underway { matching, lists, kept, drafting, owed, settings }: Underway,
+        Underway { matching, drafting, pending, settings }: Underway,
         (now_us, level, rows): (i64, Level, &Rows),
     ) -> Self {
-        let (mut claims, mut payouts) = (claims.with_lists(lists), payouts.with_kept(kept));
-        (claims.bases, claims.dossiers) = (owed.bases, owed.dossiers);
-        payouts.extension = owed.payouts;
         let helped = |resident: &str| help_of(&claims, resident);
         let money = |resident: &str, month, together: &Together| {
             money_of(&claims, resident, (month, together))
@@ -97,23 +89,16 @@ impl Subsidies {
             moved,
             claims_to_match,
             drafting,
-            pending: owed.pending,
+            pending,
         }
     }
 
     pub(crate) fn underway(&self) -> Underway {
         Underway {
             matching: self.entitlements.matching(),
-            lists: self.claims.lists().clone(),
-            kept: self.payouts.kept().clone(),
             drafting: self.drafting.clone(),
             settings: self.settings.clone(),
-            owed: recomputing::Owed {
-                bases: self.claims.bases.clone(),
-                dossiers: self.claims.dossiers.clone(),
-                pending: self.pending.clone(),
-                payouts: self.payouts.extension.clone(),
-            },
+            pending: self.pending.clone(),
         }
     }
 
@@ -175,16 +160,16 @@ impl State {
         if let ClaimStep::Open(application) = step
             && self.registers.rows.get("resident", application.resident.as_bytes()).is_none()
         {
-            let said = format!("no resident {:?} is registered", application.resident);
-            return Err(Refusal::NotFound(said));
+            let said = schema::text::shared::resident_not_registered(&application.resident);
+            return Err(Refusal::not_found(said));
         }
         let checked = declared::checked(self, at, step)?;
         let step = checked.as_ref().unwrap_or(step);
         if let ClaimStep::Recover(said, fen) = step {
             let sent = self.answers().overpaid_fen(&said.claim);
             if *fen > sent {
-                let said = format!("{} yuan too much were paid, not more", yuan(sent));
-                return Err(Refusal::Precondition(said));
+                let said = messages::recovery_exceeds_payment(schema::money::yuan(sent));
+                return Err(Refusal::precondition(said));
             }
         }
         let Self { registers, subsidies, ledger, changes, clock_us, .. } = self;
@@ -344,11 +329,6 @@ pub(crate) fn death_of(state: &State, resident: &str) -> Option<(i32, i64)> {
     };
     let known_us = population.death_reported_us(resident).unwrap_or(own_us).min(state.clock_us);
     Some((population.died(resident).unwrap_or_else(|| state.register_day(known_us)), known_us))
-}
-
-/// Fen as people write money.
-fn yuan(fen: i64) -> String {
-    format!("{}.{:02}", fen / 100, fen % 100)
 }
 
 /// What a step answers.

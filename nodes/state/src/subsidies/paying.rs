@@ -32,7 +32,7 @@ pub(super) fn step(state: &mut State, at: At, step: PayoutStep) -> Result<Done, 
     let is_held =
         matches!(step, PayoutStep::SealFile { .. }) && crate::legal_holds::keep_bank_files(state);
     let subsidies = &mut state.subsidies;
-    let held = is_held.then(|| subsidies.payouts.extension.clone());
+    let held = is_held.then(|| subsidies.payouts.clone());
     let frees_nothing = matches!(
         step,
         PayoutStep::ApproveReviewed { .. }
@@ -46,9 +46,9 @@ pub(super) fn step(state: &mut State, at: At, step: PayoutStep) -> Result<Done, 
     };
     let done = subsidies.payouts.step(at, step, &mut owed.iter().cloned(), &mut state.changes)?;
     if let Some(held) = held {
-        let extension = &mut subsidies.payouts.extension;
-        extension.reviews.extend(held.reviews.relative_complement(extension.reviews.clone()));
-        extension.sealed.extend(held.sealed.relative_complement(extension.sealed.clone()));
+        let payouts = &mut subsidies.payouts;
+        payouts.reviews.extend(held.reviews.relative_complement(payouts.reviews.clone()));
+        payouts.sealed.extend(held.sealed.relative_complement(payouts.sealed.clone()));
     }
     subsidies.pending.overflow.take_if(|_| !frees_nothing);
     if let Some(resident) = changed {
@@ -61,13 +61,13 @@ fn check_payee(state: &State, payee: &payouts::Payee) -> Result<(), Refusal> {
     let payouts::Payee { resident, policy, key, .. } = payee;
     if !state.subsidies.claims.ever_of(resident).any(|it| policy.is_empty() || it.policy == *policy)
     {
-        return Err(Refusal::NotFound(format!("{resident:?} has no such claim")));
+        return Err(Refusal::not_found(format!("{resident:?} has no such claim")));
     }
     if !state.rows().has("resident", key.as_bytes())
         && state.registers.identities.get(key).is_none()
     {
-        return Err(Refusal::NotFound(
-            "nobody has the payee's key: enter them with `hearth person set`".to_owned(),
+        return Err(Refusal::not_found(
+            "nobody has the payee's key: enter them with `hearth person set`",
         ));
     }
     Ok(())
@@ -85,7 +85,7 @@ fn deductible(
     let last = today.month().plus(1);
     let month = claim_month(month).filter(|it| *it <= last);
     let month = month
-        .ok_or_else(|| Refusal::Precondition(format!("an offset can be booked up to {last}")))?;
+        .ok_or_else(|| Refusal::precondition(format!("an offset can be booked up to {last}")))?;
     let mut owed = Vec::new();
     for claim in claims.ever_of(&debt.resident) {
         let months = claims.months(claim, month, today, &answers).into_iter();

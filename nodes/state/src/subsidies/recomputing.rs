@@ -4,7 +4,7 @@
 use super::Subsidies;
 use super::circumstances::payout_month;
 use super::drafting::Entry;
-use claims::{Amount, Bases, Books, Claim, Claims, Review, Said};
+use claims::{Amount, Books, Claim, Claims, Review, Said};
 use imbl::OrdSet;
 use policies::{Date, Month};
 use registers::Rows;
@@ -34,15 +34,6 @@ pub(crate) struct Pending {
     /// Where the draft of a month was when its batch became full. The next draft continues there, unless something
     /// has changed meanwhile.
     pub(super) overflow: Option<(payouts::Month, String)>,
-}
-
-/// The section of a snapshot.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Owed {
-    pub(crate) bases: Bases,
-    pub(super) dossiers: claims::Dossiers,
-    pub(super) pending: Pending,
-    pub(super) payouts: payouts::Extension,
 }
 
 /// What is done with each claim.

@@ -1,6 +1,7 @@
 //! Settings that hold for the whole district: which district it is, its holidays and its time zone.
 
 use super::MACHINE;
+use super::messages;
 use crate::migrate::old;
 use crate::{Level, State};
 use claims::Calendar;
@@ -87,7 +88,7 @@ impl Settings {
         rows: &Rows,
     ) -> Result<(), Refusal> {
         if actor.trim().is_empty() || actor.len() > ACTOR_BYTES_MAX {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "name the actor in 1 to {ACTOR_BYTES_MAX} bytes"
             )));
         }
@@ -99,8 +100,8 @@ impl Settings {
                     && old != code
                     && !replace
                 {
-                    return Err(Refusal::Precondition(format!(
-                        "the district is {old}, and {code} changes who is entitled: confirm with --replace"
+                    return Err(Refusal::precondition(messages::district_change_unconfirmed(
+                        old, code,
                     )));
                 }
                 self.district = Some((code.to_owned(), by));
@@ -111,7 +112,7 @@ impl Settings {
             }
             SettingChange::Zone(zone) => {
                 if !zone.is_valid_setting() {
-                    return Err(Refusal::Invalid("the time zone is malformed".to_owned()));
+                    return Err(Refusal::invalid("the time zone is malformed"));
                 }
                 self.time_zone = Some((zone, by));
             }
@@ -171,8 +172,8 @@ fn has_residents_of(code: &str, rows: &Rows) -> bool {
 fn check_district<'a>(text: &'a str, rows: &Rows) -> Result<&'a str, Refusal> {
     let code = text.strip_suffix("000000").unwrap_or(text);
     if code.len() != 6 || !code.bytes().all(|byte| byte.is_ascii_digit()) {
-        let usage = "a district's code has six digits, as in 330109 or 330109000000";
-        return Err(Refusal::Invalid(usage.to_owned()));
+        let usage = messages::district_code_invalid();
+        return Err(Refusal::invalid(usage));
     }
     // A code that ends with 00 is a city's. It counts only where streets lie directly below it, as in Dongguan.
     let is_within = |region: &str| region.starts_with(code) && !region.ends_with("00000000");
@@ -182,5 +183,5 @@ fn check_district<'a>(text: &'a str, rows: &Rows) -> Result<&'a str, Refusal> {
     {
         return Ok(code);
     }
-    Err(Refusal::NotFound(format!("the table region has no district {code}")))
+    Err(Refusal::not_found(messages::district_code_unknown(code)))
 }

@@ -21,7 +21,7 @@ use crate::{Command, State};
 use cases::tasks::{
     Finding, LAPSED, OPEN, Outcome, Signs, Task, TaskAction, TaskRule, TaskRules, TaskStep,
 };
-use cases::{Action, CaseStep, Category};
+use cases::{Action, CaseStep, Category, refusal_texts};
 use schema::calendar::MINUTE_US;
 use schema::table::Cell;
 use schema::{At, EntityKind, Refusal, civil};
@@ -151,16 +151,14 @@ pub(crate) fn step(
     step: TaskStep,
 ) -> Result<(), Refusal> {
     let found = get(state, id).filter(|it| !state.is_restricted(&it.resident_key));
-    let mut task = found.ok_or_else(|| Refusal::NotFound("there is no such task".to_owned()))?;
+    let mut task = found.ok_or_else(|| Refusal::not_found(refusal_texts::task_not_found()))?;
     let was_open = task.is_open();
     if let TaskStep::Close { answer, .. } = &step {
         if follows_from(state, &task, Finding::VisitDue) {
-            let why = "a routine visit is closed by recording the visit";
-            return Err(Refusal::Precondition(why.to_owned()));
+            return Err(Refusal::precondition(refusal_texts::task_needs_visit()));
         }
         if answer.is_empty() && follows_from(state, &task, Finding::ProblemConfirmed) {
-            let why = "a follow-up is closed with a note of what became of the problem";
-            return Err(Refusal::Invalid(why.to_owned()));
+            return Err(Refusal::invalid(refusal_texts::follow_up_needs_answer()));
         }
     }
     task.step(step, actor, (at.time_us, state.today()))?;
@@ -192,7 +190,7 @@ fn close_upkeep_case(state: &mut State, at: At, task: &Task) {
             (step.outcome, step.note) = (outcome.to_owned(), task.answer.clone());
         }
         // A step that was taken already is refused.
-        let _ = state.write_cases(|cases| cases.step_case(at, &step, None));
+        let _ = state.write_cases(|cases| cases.step_case(at, &step));
     }
 }
 
@@ -202,15 +200,12 @@ pub(crate) fn set_rules(state: &mut State, mut rules: TaskRules) -> Result<(), R
     rules.add_follow_ups(findings);
     let version = state.desk.tasks.rules.version;
     if rules.version <= version {
-        return Err(Refusal::Precondition(format!(
-            "version {version} of the task rules is in force: give a higher one"
-        )));
+        return Err(Refusal::precondition(refusal_texts::task_rules_version(version)));
     }
     for TaskRule { kind, role, .. } in &rules.rules {
         if !state.access.roles().with(access::Right::WorkOnCases).contains(&role.as_str()) {
-            return Err(Refusal::Invalid(format!(
-                "task rule {kind}: its role must have the right work_on_cases"
-            )));
+            let fault = refusal_texts::task_rule_role();
+            return Err(Refusal::invalid(refusal_texts::task_rule_invalid(kind, fault)));
         }
     }
     state.desk.tasks.rules = rules.into();

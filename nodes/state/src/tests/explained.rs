@@ -17,7 +17,7 @@ fn raise(place: &str, parent: &str) -> Raise {
         event_us: 0,
         model: String::new(),
         version: String::new(),
-        reason: "no heartbeat".to_owned(),
+        reason: "no heartbeat".into(),
         devices: Vec::new(),
         suppressed_by: parent.to_owned(),
     }

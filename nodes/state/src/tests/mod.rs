@@ -1,11 +1,14 @@
 //! Rooms together, from inside.
 
+mod captures;
 mod entities;
 mod explained;
 mod history;
+mod kinds;
 mod outbox;
 mod outcomes;
 mod people;
+mod records;
 mod returns;
 mod samples;
 mod set_back;

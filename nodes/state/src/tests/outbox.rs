@@ -15,7 +15,7 @@ fn raise(place: &str, severity: Severity) -> Raise {
         event_us: 0,
         model: String::new(),
         version: String::new(),
-        reason: String::new(),
+        reason: schema::Text::default(),
         devices: Vec::new(),
         suppressed_by: String::new(),
     }

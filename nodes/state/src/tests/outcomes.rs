@@ -1,9 +1,11 @@
 //! Outcomes in the ledger and in the calibration.
 
-use crate::State;
+use crate::{Command, State, privacy};
 use ledger::{OUTCOME_ID_BYTES_MAX, ObservedRecord};
 use schema::At;
+use schema::personal::Erasure;
 use scores::watched::Tenth;
+use scores::{ServedInputs, ServedScore};
 
 const AT: At = At { index: 1, term: 1, time_us: 5 };
 
@@ -69,4 +71,65 @@ fn a_correction_is_an_entry_and_takes_the_others_place() {
     let mut right = State::founded();
     say(&mut right, "", of("r1", 0.0, 12));
     assert_eq!(counted(&state), counted(&right));
+}
+
+#[test]
+fn an_outcome_keeps_its_request_in_a_command_and_in_a_snapshot() {
+    let row = |index| ObservedRecord {
+        request: Some(ledger::RequestRow { id: "pay-1".to_owned(), index }),
+        ..of("", 1.0, 10)
+    };
+    let observed = Box::new(row(3));
+    let command =
+        Command::RecordOutcome { outcome_id: String::new(), observed, groups: Vec::new() };
+    assert_eq!(Command::decode(&command.encode()).unwrap(), command);
+
+    let mut state = State::founded();
+    let retried = ObservedRecord { scored_us: 8, ..row(0) };
+    assert_eq!([row(0), row(1), retried].map(|it| say(&mut state, "", it)), [1, 2, 1]);
+    let again = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    let entry = again.ledger().entry(2).unwrap();
+    assert_eq!(ledger::link(&entry.previous_hash, &entry.content_digest()), entry.hash);
+    let (table, cells) = ledger::row_of(entry);
+    assert_eq!(ledger::entry_of(table, &cells).unwrap(), **entry);
+}
+
+#[test]
+fn a_row_that_waited_during_an_erasure_keeps_nothing_of_the_person() {
+    let mut state = State::founded();
+    for entity in ["resident", "dwelling", "site:card"] {
+        let record = scores::ModelRecord {
+            name: entity.to_owned(),
+            version: "1".to_owned(),
+            digests: registry::Digests { model: String::new(), package: String::new() },
+            blob: [0; 32],
+            size_bytes: 0,
+            format: String::new(),
+            entity: entity.to_owned(),
+            view: String::new(),
+            features: Vec::new(),
+            author: String::new(),
+            detector: None,
+        };
+        state.scoring.models.insert((entity.to_owned(), "1".to_owned()), record.into());
+    }
+    let erasure = Erasure { key: "7".to_owned(), reason: "asked".to_owned(), ..Erasure::default() };
+    privacy::erase(&mut state, At { index: 5, ..AT }, erasure).unwrap();
+    let has_inputs = |model: &str, entity: &str, read_index| {
+        let request = ledger::RequestRow { id: "q".to_owned(), index: 0 };
+        let [features, request_values] = ["{}"; 2].map(str::to_owned);
+        let inputs = ServedInputs { request, read_index, features, request_values, capture: None };
+        let inputs = Some(Box::new(inputs));
+        let [model, version, entity] = [model, "1", entity].map(str::to_owned);
+        let score = ServedScore { model, version, entity, at_us: 0, score: 0.5, inputs };
+        let mut command = Command::decode(&Command::RecordServed(vec![score]).encode()).unwrap();
+        privacy::withhold(&state, &mut command).unwrap();
+        let Command::RecordServed(kept) = command else { unreachable!() };
+        kept.first().map(|it| it.inputs.is_some())
+    };
+    assert_eq!(has_inputs("resident", "7", 4), None);
+    assert_eq!(has_inputs("resident", "8", 4), Some(true));
+    assert_eq!(has_inputs("site:card", "7", 4), Some(true));
+    assert_eq!(has_inputs("dwelling", "d", 4), Some(false));
+    assert_eq!(has_inputs("dwelling", "d", 5), Some(true));
 }

@@ -79,7 +79,7 @@ impl Home {
             event_us: 0,
             model: RULES.to_owned(),
             version: String::new(),
-            reason: String::new(),
+            reason: schema::Text::default(),
             devices: devices.iter().map(|each| (*each).to_owned()).collect(),
             suppressed_by: String::new(),
         };
@@ -117,7 +117,7 @@ impl Home {
             notice_id: notice.notice_id.clone(),
             attempt: notice.attempts + 1,
             provider_id: provider_id.map(str::to_owned),
-            error: String::new(),
+            error: schema::Text::default(),
         };
         let deliveries = waiting.map(of).collect();
         self.done(&Command::RecordDeliveries(deliveries));

@@ -61,7 +61,7 @@ impl Node {
     /// The x axis of every window since an index, by its end in tenths of a second.
     fn windows(&self, after_index: u64) -> Vec<(i64, Vec<f32>)> {
         let store = self.state.features();
-        let asked = Asked { key: "watch", as_of_us: 0, rows: &(), request: &[] };
+        let asked = Asked { key: "watch", as_of_us: 0, rows: &(), request: &[], keys: &[] };
         let (ends, mut rows) =
             (store.window_ends(&self.view, "watch", after_index), FeatureRows::default());
         for end_us in &ends {
@@ -185,6 +185,50 @@ fn a_flood_from_a_stuck_clock_takes_bounded_memory() {
 }
 
 #[test]
+fn stacked_channels_end_at_the_newest_sample_of_any() {
+    let stacked =
+        "channels = ['heart_rate', 'battery'], aggregate = 'sequence', samples = 3, rate_hz = 1";
+    let text = view_text(stacked).replace("'v'", "'stacked'");
+    let mut node = Node::new();
+    node.view = FeatureView::parse(&text).unwrap();
+    assert_eq!(FeatureView::parse(&node.view.to_toml().unwrap()).unwrap(), node.view);
+    assert_eq!(node.apply(0, &Command::PushView { text, author: "test".into() }), Reply::Done);
+    for (kind, second, value) in [
+        ("heart_rate", 0, 60.0),
+        ("heart_rate", 2, 80.0),
+        ("battery", 2, 90.0),
+        ("battery", 3, 96.0),
+        ("battery", 20, 98.0),
+        ("heart_rate", 30, 70.0),
+    ] {
+        let mut event = Event {
+            event_id: format!("{kind}-{second}"),
+            device_id: "watch".into(),
+            kind: kind.into(),
+            source: "test".into(),
+            event_time_us: START_US + second * SECOND_US,
+            value,
+            ..Event::default()
+        };
+        event.settle(NOW_US, &Kinds::default()).unwrap();
+        node.apply(0, &Command::IngestEvents { events: vec![event] });
+    }
+    let store = node.state.features();
+    let ends = [0, 2, 3, 20, 30].map(|second| START_US + second * SECOND_US);
+    assert_eq!(store.window_ends(&node.view, "watch", 0), ends);
+    let window = |end_us: i64| {
+        let mut rows = FeatureRows::default();
+        let asked = Asked { key: "watch", as_of_us: 0, rows: &(), request: &[], keys: &[] };
+        assert!(store.read_window_into(&node.view, &asked, end_us, &mut rows));
+        rows.payloads.get(&0).map(Payload::to_cell)
+    };
+    assert_eq!(window(ends[0]), None);
+    assert_eq!(window(ends[2]).unwrap(), "70 90 80 90 80 96");
+    assert_eq!(window(ends[3]).unwrap(), "80 98 80 98 80 98");
+    assert_eq!(window(ends[4]).unwrap(), "70 98 70 98 70 98");
+}
+
+#[test]
 fn a_wrong_sequence_is_refused_with_its_cause() {
     let mut node = Node::new();
     assert_eq!(FeatureView::parse(&node.view.to_toml().unwrap()).unwrap(), node.view);
@@ -196,6 +240,8 @@ fn a_wrong_sequence_is_refused_with_its_cause() {
         ("rate_hz = 20", "rate_hz = nan", "rate_hz above 0"),
         ("0.5", "0", "stride_s is 0"),
         ("'sequence'", "'last'", "need aggregate"),
+        ("kind = 'acceleration'", "channels = []", "2 to 32 kinds"),
+        ("kind = 'acceleration'", "channels = ['acceleration', 'fall']", "takes no others"),
         ("'acceleration'", "'acceleraton'", "nearest known kind is \"acceleration\""),
     ] {
         let Reply::Refused(why) = node.apply(0, &push(&WRIST.replace(from, to))) else {
@@ -206,7 +252,7 @@ fn a_wrong_sequence_is_refused_with_its_cause() {
 }
 
 #[test]
-fn events_with_samples_are_a_command_of_their_own() {
+fn events_keep_their_samples_in_the_log() {
     let decoded = Command::decode(&packet(0, [1]).encode()).unwrap();
-    assert!(matches!(decoded, Command::IngestSamples { samples, .. } if samples.len() == 1));
+    assert!(matches!(decoded, Command::IngestEvents { events } if !events[0].values.is_empty()));
 }

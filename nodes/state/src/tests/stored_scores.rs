@@ -76,7 +76,8 @@ fn a_basis_is_written_from_its_level_on_and_survives_a_snapshot() {
     let basis = Basis { measured: 1, features: 4, digest: 7 };
     let mut batch = ScoreBatch::of_record(record(0.25, 8), String::new());
     batch.scores[0].entity = "r0".to_owned();
-    let command = Command::StoreScoresWithBases(Box::new(batch), vec![basis]);
+    batch.set_bases(&[basis]);
+    let command = Command::StoreScores(Box::new(batch));
     let mut state = State::new();
     for command in
         [Command::AgreeOn(Level::CITY), store(0.5, 7), Command::AgreeOn(Level::NEWEST), command]

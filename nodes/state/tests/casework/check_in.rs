@@ -20,8 +20,7 @@ pub(super) fn set_policy(street: &mut Street, table: &str) -> Reply {
     let version = street.state.cases().casework.linkage.version + 1;
     let linkage: Box<Linkage> =
         toml::from_str(&format!("version = {version}\n[check_in]\n{table}")).unwrap();
-    let check_in = linkage.check_in.clone();
-    step(street, CheckInStep::SetLinkage { linkage, check_in, actor: "a".to_owned() })
+    street.done(&Command::SetLinkage { linkage, actor: "a".to_owned() })
 }
 
 pub(super) fn consent(street: &mut Street, agrees: bool) {

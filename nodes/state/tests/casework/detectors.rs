@@ -13,11 +13,10 @@ pub(super) fn activate(street: &mut Street) {
     for kind in ["fall", "inactivity"] {
         let detector =
             Detector { kind: kind.into(), ring_score: 0.9, replaces_rules: kind != "fall" };
-        for command in crate::views::activation(kind) {
-            let command = match command {
-                Command::PushModel(push) => Command::PushDetector(push, detector.clone()),
-                other => other,
-            };
+        for mut command in crate::views::activation(kind) {
+            if let Command::PushModel(push) = &mut command {
+                push.record.detector = Some(detector.clone());
+            }
             assert_eq!(street.done(&command), Reply::Done);
         }
     }

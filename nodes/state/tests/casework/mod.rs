@@ -9,6 +9,7 @@ mod detectors;
 mod evidence;
 mod garbage;
 mod graver;
+mod languages;
 mod minor_signs;
 mod nights;
 mod notices;

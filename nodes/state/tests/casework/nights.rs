@@ -136,3 +136,32 @@ fn wandering_is_asked_about_or_else_a_task_unless_it_is_usual() {
         assert_eq!(signs(&street), if usual == 0 { &["wandering@d1 1"][..] } else { &[] });
     }
 }
+
+#[test]
+fn replayed_outings_of_three_weeks_ago_are_the_habit_of_a_home() {
+    for is_replay in [false, true] {
+        let mut street = home(true);
+        let mut events = Vec::new();
+        for days in [21, 20] {
+            for (kind, after_s) in [("motion", 0), ("door", 10), ("door", 3_000), ("motion", 3_010)]
+            {
+                events.push(schema::Event {
+                    event_id: format!("{days}-{after_s}"),
+                    device_id: "d1".into(),
+                    kind: kind.into(),
+                    value: 1.0,
+                    event_time_us: street.now_us - (days * DAY_S - after_s) * SECOND_US,
+                    attributes: is_replay
+                        .then(|| ("replay".into(), "1".into()))
+                        .into_iter()
+                        .collect(),
+                    ..schema::Event::default()
+                });
+            }
+        }
+        street.done(&state::Command::IngestEvents { events });
+        leave(&mut street);
+        street.run_minutes(45);
+        assert_eq!(street.cases().is_empty(), is_replay, "{:?}", street.cases());
+    }
+}

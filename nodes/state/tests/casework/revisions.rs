@@ -20,8 +20,8 @@ fn step(case: &Alert, action: Action, actor: &str) -> CaseStep {
 
 /// A step of `wang`, decided on this copy of the case.
 fn on(street: &mut Street, seen: &Alert, action: Action) -> Result<Alert, String> {
-    let step = Box::new(step(seen, action, "wang"));
-    outcome(street.done(&Command::StepSeenCase(step, seen.transitions)))
+    let step = CaseStep { revision: Some(seen.transitions), ..step(seen, action, "wang") };
+    outcome(street.done(&Command::StepCase(Box::new(step))))
 }
 
 fn press(street: &mut Street, id: &str) -> Alert {
@@ -171,7 +171,8 @@ fn a_log_of_level_18_replays_as_it_was_and_its_ids_are_still_known_afterwards() 
     assert_eq!(call(&mut street, &case, "119").unwrap(), logged);
     assert_eq!(logged.action_ids, ["c1"]);
     assert!(street.state.cases().alerts.subjects.is_empty());
-    let seen = Command::StepSeenCase(Box::new(step(&case, Action::Close, "wang")), 1);
+    let close = CaseStep { revision: Some(1), ..step(&case, Action::Close, "wang") };
+    let seen = Command::StepCase(Box::new(close));
     assert!(!Level::V1.allows(&seen.encode()));
     street.done(&Command::AgreeOn(Level::NEWEST));
     assert_eq!(call(&mut street, &case, "daughter").unwrap(), logged);

@@ -251,7 +251,7 @@ impl Street {
         let routings = new.map(|notice| Routing {
             notice_id: notice.notice_id.clone(),
             channels: channels.iter().map(|it| (*it).to_owned()).collect(),
-            reason: String::new(),
+            reason: schema::Text::default(),
         });
         self.done(&Command::RouteNotices(routings.collect()));
     }
@@ -300,7 +300,7 @@ impl Street {
             notice_id: notice_id.to_owned(),
             attempt,
             provider_id: provider.map(str::to_owned),
-            error: if provider.is_some() { String::new() } else { "no answer".to_owned() },
+            error: if provider.is_some() { "" } else { "no answer" }.into(),
         };
         assert_eq!(self.done(&Command::RecordDeliveries(vec![delivery])), Reply::Done);
     }

@@ -82,6 +82,21 @@ fn a_score_that_rises_during_a_prompt_rings_although_nobody_is_reached() {
 }
 
 #[test]
+fn the_walk_of_one_of_a_couple_cancels_no_postponed_prompt() {
+    for is_couple in [false, true] {
+        let mut street = scored_site();
+        if is_couple {
+            street.done(&super::street::resident("partner", "h1"));
+        }
+        set_policy(&mut street, QUIET);
+        reaches(&mut street, "inactivity", ASK);
+        street.sends("watch", "steps", 40.0);
+        street.run_minutes(47);
+        assert_eq!(street.cases(), if is_couple { &["inactivity asks"][..] } else { &[] });
+    }
+}
+
+#[test]
 fn quiet_hours_postpone_a_prompt_about_stillness_until_they_end_or_somebody_moves() {
     for moves in [false, true] {
         let mut street = scored_site();

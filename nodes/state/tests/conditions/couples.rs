@@ -229,11 +229,11 @@ fn a_declared_kind_can_become_one_about_a_body() {
     let mut street = couple();
     let (name, unit, actor) = ("spo2".into(), "%".into(), "li".into());
     let kind = Box::new(DeclaredKind { name, unit, min: 50.0, max: 100.0, actor });
-    street.apply(&Command::DeclareKind(kind.clone()));
+    street.apply(&Command::DeclareKind { kind: kind.clone(), is_body: false, fields: None });
     let text = "name = 'o'\nentity = 'resident'\nversion = 1\nfeature = [{ name = 'o', kind = 'spo2', aggregate = 'last' }]";
     street.apply(&Command::PushView { text: text.into(), author: "li".into() });
     send(&mut street, &[("her-band", "spo2", 97.0)]);
-    street.apply(&Command::DeclareBodyKind(kind));
+    street.apply(&Command::DeclareKind { kind, is_body: true, fields: None });
     street.restart();
     send(&mut street, &[("her-band", "spo2", 88.0)]);
     assert_eq!(

@@ -59,7 +59,7 @@ fn a_button_and_a_detector_that_has_reported_once_are_no_faults() {
 #[test]
 fn the_fault_of_an_unread_alarm_names_its_field() {
     let mut street = home(&Rules::default(), "smoke");
-    send(&mut street, "fault.alarm", 1.0, &[(marks::FAULT, "not understood: fire_7")]);
+    send(&mut street, "fault.alarm", 1.0, &[(marks::FAULT, "fire_7")]);
     send(&mut street, "fault.alarm", 0.0, &[]);
     assert!(street.said("device_fault").contains("fire_7"));
     assert_eq!(street.condition("device_fault"), Some(Condition::Firing));

@@ -21,7 +21,7 @@ fn send(street: &mut Street, event: &Event) -> (u32, u32) {
 }
 
 fn doubt(street: &Street, kind: &str) -> Option<String> {
-    street.alerts(kind).first().map(|alert| cases::doubt_of(alert).unwrap_or_default().to_owned())
+    street.alerts(kind).first().map(|alert| cases::doubt_of(alert).unwrap_or_default().to_string())
 }
 
 #[test]

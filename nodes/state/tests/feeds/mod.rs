@@ -81,7 +81,7 @@ fn any_cell(kind: ColumnType, dice: &mut ChaCha8Rng) -> Cell {
         ColumnType::Bool => Cell::Bool(number % 2 == 0),
         ColumnType::Int => Cell::Int(number),
         ColumnType::Real => Cell::Real(number as f64 / 4.0),
-        ColumnType::Text => Cell::text(format!("值{number}")),
+        ColumnType::Text | ColumnType::Vector => Cell::text(format!("值{number}")),
         ColumnType::Time => Cell::Time(BEGIN_US + number),
         ColumnType::Date => Cell::Date(number as i32),
         ColumnType::Texts => Cell::Texts(vec![number.to_string()]),

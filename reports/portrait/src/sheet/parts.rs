@@ -380,7 +380,7 @@ impl Said<'_> {
 
     pub(super) fn benefits(self) -> Part {
         let lines = self.of.benefits.iter().map(|each| {
-            let yuan = format!("{}.{:02}", each.amount_fen / 100, each.amount_fen % 100);
+            let yuan = schema::money::yuan(each.amount_fen);
             let amount = match self.language {
                 _ if self.is_hidden("benefits.amount_fen") => self.not_shown().to_owned(),
                 _ if each.amount_fen == 0 => String::new(),

@@ -183,7 +183,8 @@ impl Filter {
     pub(super) fn test(&self, scope: &mut Scope<'_>, fact: &str) -> Result<String, String> {
         let value = scope.dimension(fact, &self.dimension)?;
         let test = format!("{value} IN ({})", join(&self.values, ", ", |it| literal(it)));
-        Ok(if self.negated { format!("({test}) IS NOT TRUE") } else { test })
+        let opposite = if self.keeps_unknown { "NOT TRUE" } else { "FALSE" };
+        Ok(if self.negated { format!("({test}) IS {opposite}") } else { test })
     }
 }
 

@@ -22,11 +22,13 @@ const OWN: [&str; 12] = [
 ];
 /// Privacy requests, earlier versions of rows, raw samples and live values do not leave their district. The values of
 /// a site's columns are published as the columns that they make.
-const KEPT: [&str; 18] = [
+const KEPT: [&str; 20] = [
     "alarm_result",
     "check_in",
     "check_in_sample",
     "erasure",
+    "event_correction",
+    "event_record",
     "feature_current",
     "forgotten",
     "household_value",
@@ -73,6 +75,11 @@ pub(in crate::database) fn is_published(table: &str) -> bool {
 
 pub(in crate::database) fn names_own_table(sql: &str) -> bool {
     tokens(sql).iter().filter_map(Token::name).any(|name| is_own(&name))
+}
+
+/// Whether the SQL reads a table that never leaves its district.
+pub fn names_kept_table(sql: &str) -> bool {
+    tokens(sql).iter().filter_map(Token::name).any(|name| is_kept(&name))
 }
 
 /// The key of a table of which several districts publish the same rows. A city shows each once.

@@ -14,6 +14,7 @@ mod manifest;
 mod paid_twice;
 mod snapshot;
 
+pub use catalog::names_kept_table;
 pub(super) use catalog::{is_own, is_published, names_own_table, shared_key};
 pub use endpoint::City;
 pub use export::{Export, Replacement};

@@ -146,7 +146,7 @@ impl Snapshot {
         needs: &Dependencies,
     ) -> Error {
         let (needs, districts) = (needs.names(), self.lowest(regions));
-        Error::Denied(format!(
+        Error::denied(format!(
             "{what} needs {needs}, above the class published by district {districts}; a report can \
              be asked for another district with region=CODE"
         ))

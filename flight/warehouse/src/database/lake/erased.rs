@@ -1,5 +1,5 @@
-//! Erased and expired readings in files. Each file is replaced by one without them, or by a tombstone. Until then the
-//! view hides the erased ones.
+//! Erased, corrected and expired readings in files. Each file is replaced by one without them, or by a tombstone. Until
+//! then the view hides the erased and the corrected ones.
 
 use duckdb::Connection;
 use schema::lake::{LakeFile, Slice};
@@ -16,6 +16,8 @@ pub(super) const REPLACED: &str = "hearth.internal.lake_replaced";
 const STAYS: &str = "hearth.internal.erased_stay";
 /// The same for the readings of a wearer's body. Other wearers' are listed too, since they are no part of a stay.
 const SPANS: &str = "hearth.internal.erased_span";
+/// The same for single readings that were replaced or withdrawn.
+const EVENTS: &str = "hearth.internal.erased_event";
 
 pub(in crate::database) const ERASURE_TABLES: &str = "
     CREATE TABLE IF NOT EXISTS hearth.internal.lake_replaced AS FROM hearth.civil.lake_file LIMIT 0;
@@ -23,6 +25,8 @@ pub(in crate::database) const ERASURE_TABLES: &str = "
         (dwelling VARCHAR, from_index BIGINT, to_index BIGINT, erasure_index BIGINT);
     CREATE TABLE IF NOT EXISTS hearth.internal.erased_span
         (device VARCHAR, measure VARCHAR, from_index BIGINT, to_index BIGINT, erasure_index BIGINT, is_erased BOOLEAN);
+    CREATE TABLE IF NOT EXISTS hearth.internal.erased_event
+        (sender VARCHAR, id VARCHAR, event_index BIGINT, erasure_index BIGINT);
     CREATE TABLE IF NOT EXISTS hearth.internal.expired
         (kind VARCHAR, log_index BIGINT, before_us BIGINT, readings VARCHAR)";
 
@@ -38,14 +42,20 @@ const NOT_ERASED: &str = "NOT coalesce((SELECT bool_or(is_erased) FROM hearth.in
     EXISTS (FROM hearth.internal.erased_stay AS stay \
     WHERE stay.dwelling = dwelling_id AND log_index BETWEEN stay.from_index AND stay.to_index))";
 
+const NOT_CORRECTED: &str = "NOT EXISTS (FROM hearth.internal.erased_event AS ended \
+    WHERE ended.event_index = log_index AND ended.id = event_id AND ended.sender = source)";
+
 /// The condition for the rows of files that may be read.
-pub(super) fn visible(connection: &Connection) -> duckdb::Result<&'static str> {
+pub(super) fn visible(connection: &Connection) -> duckdb::Result<String> {
     let has_stays = connection.query_row(
         &format!("SELECT EXISTS (FROM {STAYS}) OR EXISTS (FROM {SPANS} WHERE is_erased)"),
         [],
         |row| row.get(0),
     )?;
-    Ok(if has_stays { NOT_ERASED } else { "true" })
+    let has_events =
+        connection.query_row(&format!("SELECT EXISTS (FROM {EVENTS})"), [], |row| row.get(0))?;
+    let tests = [(has_stays, NOT_ERASED), (has_events, NOT_CORRECTED)];
+    Ok(tests.map(|(is_needed, test)| if is_needed { test } else { "true" }).join(" AND "))
 }
 
 /// Notes that a file has taken the place of an older one; returns [`Moved::kept`].
@@ -63,7 +73,7 @@ impl Lake {
             self.moved.read().values().find(|each| each.file.slice.has_range_of(slice)).cloned();
         Ok(match moved {
             Some(moved) => format!(
-                "FROM {} WHERE {NOT_ERASED} AND NOT coalesce({expired}, false)",
+                "FROM {} WHERE {NOT_ERASED} AND {NOT_CORRECTED} AND NOT coalesce({expired}, false)",
                 view::far(self.id, &[&moved], &format!("0, {OPEN_END}"))
             ),
             None => format!("FROM {} WHERE {}", self.open_table(), slices::test(slice)),
@@ -78,7 +88,10 @@ impl Database {
         let source = format!(
             "{CURRENT} WHERE bytes > 0 AND (EXISTS (FROM {STAYS} WHERE from_index <= last_index AND first_index <= to_index) \
              OR EXISTS (FROM {SPANS} WHERE is_erased AND from_index <= last_index AND first_index <= to_index) \
+             OR EXISTS (FROM {EVENTS} WHERE event_index BETWEEN first_index AND last_index) \
              OR (log_index > {done} AND last_index <= (SELECT max(log_index) FROM hearth.civil.erasure)) \
+             OR (log_index > {done} AND EXISTS (FROM hearth.civil.event_correction WHERE device_id IS NOT NULL \
+             AND event_index BETWEEN first_index AND last_index AND ts >= from_ts AND ts < until_ts)) \
              OR epoch_us(from_ts) < (SELECT max(before_us) FROM hearth.internal.expired WHERE readings IS NOT NULL))"
         );
         files(&self.pool.apart()?, &source).map_err(|error| broken(&error))
@@ -128,7 +141,7 @@ impl Database {
     pub(in crate::database) fn finish_erasures(&self, done: u64) -> Result<(), Error> {
         let (writer, mut deleted) = (self.writer.lock(), 0);
         writer.in_transaction(|connection| {
-            for table in [STAYS, SPANS] {
+            for table in [STAYS, SPANS, EVENTS] {
                 let sql = format!("DELETE FROM {table} WHERE erasure_index <= {done}");
                 deleted += connection.execute(&sql, []).map_err(|error| broken(&error))?;
             }

@@ -40,7 +40,7 @@ pub use bucket::Bucket;
 pub(super) use erased::{ERASURE_TABLES, RETIRE_REPLACED};
 pub use slices::LakeTimes;
 pub(crate) use view::{EVENTS_OF, IN_ORDER, MIXED, in_order};
-pub(super) use view::{OPEN_TABLE, has_readings};
+pub(super) use view::{OPEN_TABLE, has_readings, open_table};
 
 /// The lake's folder beside the warehouse, where no other is said.
 const FOLDER: &str = "lake";
@@ -162,7 +162,7 @@ impl Lake {
 
     /// The full name of the table that has the readings which are in no file.
     pub(super) fn open_table(&self) -> String {
-        view::open_table(!self.moved.read().is_empty())
+        open_table(!self.moved.read().is_empty())
     }
 
     fn create_view(
@@ -174,7 +174,7 @@ impl Lake {
             &self.dir,
             self.id,
             moved,
-            erased::visible(connection)?,
+            &erased::visible(connection)?,
         ))
     }
 
@@ -252,17 +252,11 @@ impl Database {
         let is_first = moved.is_empty();
         self.lake.far.learn(file);
         moved.insert(file.path(), Moved { file: *file, kept: 0, is_near });
-        let (open, rows) = (view::open_table(true), slices::test(&file.slice));
         self.lake.show(moved, |moved| {
             writer.in_transaction(|connection| {
                 let mut adopt = || {
-                    if is_first {
-                        prepare_first_move(connection)?;
-                    }
-                    let count = format!("SELECT count(*) FROM {open} WHERE {rows}");
-                    let kept: u64 = connection.query_row(&count, [], |row| row.get(0))?;
-                    let insert = "INSERT INTO internal.lake_moved VALUES (?, ?)";
-                    connection.execute(insert, params![file.path(), kept])?;
+                    // A reading that was corrected while the backup was taken is among the rows too.
+                    let kept = delete_rows(connection, file, is_first)?.kept;
                     moved.entry(file.path()).and_modify(|each| each.kept = kept);
                     self.lake.create_view(connection, moved)
                 };
@@ -297,27 +291,35 @@ fn prepare_first_move(connection: &Connection) -> duckdb::Result<()> {
     ))
 }
 
-/// Deletes a file's rows; says how many of them stay, as their order within their entry counts.
+/// What became of a file's rows in the table.
+struct Deleted {
+    gone: u64,
+    /// Their order within their entry counts.
+    kept: u64,
+}
+
+fn delete_rows(
+    connection: &Connection,
+    file: &LakeFile,
+    is_first: bool,
+) -> duckdb::Result<Deleted> {
+    let (open, rows) = (open_table(true), slices::test(&file.slice));
+    if is_first {
+        prepare_first_move(connection)?;
+    }
+    let gone = connection
+        .execute(&format!("DELETE FROM {open} WHERE {rows} AND log_index NOT IN ({MIXED})"), [])?;
+    let count = format!("SELECT count(*) FROM {open} WHERE {rows}");
+    let kept: u64 = connection.query_row(&count, [], |row| row.get(0))?;
+    connection
+        .execute("INSERT INTO internal.lake_moved VALUES (?, ?)", params![file.path(), kept])?;
+    Ok(Deleted { gone: gone as u64, kept })
+}
+
+/// Deletes a file's rows, all of which must be there; returns [`Deleted::kept`].
 fn delete(connection: &Connection, file: &LakeFile, is_first: bool) -> Result<u64, Error> {
-    let (open, rows) = (view::open_table(true), slices::test(&file.slice));
-    let steps = || {
-        if is_first {
-            prepare_first_move(connection)?;
-        }
-        let gone = connection.execute(
-            &format!("DELETE FROM {open} WHERE {rows} AND log_index NOT IN ({MIXED})"),
-            [],
-        )?;
-        let kept: u64 = connection.query_row(
-            &format!("SELECT count(*) FROM {open} WHERE {rows}"),
-            [],
-            |row| row.get(0),
-        )?;
-        connection
-            .execute("INSERT INTO internal.lake_moved VALUES (?, ?)", params![file.path(), kept])?;
-        Ok((gone as u64, kept))
-    };
-    let (gone, kept) = steps().map_err(|error| broken(&error))?;
+    let Deleted { gone, kept } =
+        delete_rows(connection, file, is_first).map_err(|error| broken(&error))?;
     if gone + kept != file.slice.rows {
         return Err(Error::Invalid(format!(
             "this node has {} readings where {} has {}",

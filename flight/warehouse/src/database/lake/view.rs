@@ -35,7 +35,7 @@ pub(in crate::database) fn has_readings(name: &str) -> bool {
     name == OPEN_TABLE || IN_ORDER.rsplit('.').next() == Some(name)
 }
 
-pub(super) fn open_table(has_lake: bool) -> String {
+pub(in crate::database) fn open_table(has_lake: bool) -> String {
     format!("hearth.civil.{}", if has_lake { OPEN_TABLE } else { SEALED_TABLE })
 }
 

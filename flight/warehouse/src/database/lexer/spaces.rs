@@ -5,8 +5,17 @@ use std::borrow::Cow;
 use super::tag_bytes;
 
 fn is_unicode_space(each: char) -> bool {
-    ('\u{2000}'..='\u{200b}').contains(&each)
-        || "\u{a0}\u{202f}\u{205f}\u{2060}\u{3000}\u{feff}".contains(each)
+    matches!(
+        each,
+        '\u{2000}'
+            ..='\u{200b}'
+                | '\u{a0}'
+                | '\u{202f}'
+                | '\u{205f}'
+                | '\u{2060}'
+                | '\u{3000}'
+                | '\u{feff}'
+    )
 }
 
 /// The text with one ASCII space for each byte of those spaces, so that positions stay the same.

@@ -34,6 +34,8 @@ pub struct Subject {
     through: u64,
     /// Register and key of every row that was ever about the person.
     rows: BTreeSet<(String, String)>,
+    /// The log entries that wrote such versions. The history is stored in their order, so they are quick to find.
+    entries: BTreeSet<u64>,
     /// When the person and their housemates wore which device.
     spans: Vec<worn::Span>,
 }
@@ -160,16 +162,34 @@ impl Subject {
         let dwellings = own.stays.iter().chain(&shared.stays).map(|it| it.dwelling.as_str());
         let (mut spans, rows) = (worn::find(connection, key, dwellings)?, BTreeSet::new());
         spans.retain(|it| it.wearer.is_some());
-        let mut subject = Self { key: key.to_owned(), own, shared, through, rows, spans };
+        let entries = BTreeSet::new();
+        let mut subject = Self { key: key.to_owned(), own, shared, through, rows, entries, spans };
+        let (by_key, by_home): (Vec<_>, Vec<_>) = registers(true)
+            .chain(registers(false))
+            .partition(|(_, link)| matches!(link, Link::Person(_)));
+        // The tests of single columns come first, because DuckDB makes them while it scans.
+        let versions = |registers: Vec<(&'static str, Link)>| {
+            let names = registers.iter().map(|(name, _)| literal(name)).collect::<Vec<_>>();
+            let test = subject.versions_in(registers.into_iter());
+            format!(
+                "SELECT register, key, log_index FROM {HISTORY} WHERE register IN ({}) AND {test}",
+                names.join(", ")
+            )
+        };
         let sql = format!(
-            "SELECT register, key FROM {HISTORY} WHERE {} \
-             UNION SELECT 'alert', alert_id FROM hearth.civil.alert WHERE resident_key = $1 \
-             UNION SELECT unnest(['resident', 'health_summary']), $1",
-            any([subject.versions(true), subject.versions(false)])
+            "{} AND contains(cells, {}) UNION {} \
+             UNION SELECT 'alert', alert_id, NULL FROM hearth.civil.alert WHERE resident_key = $1 \
+             UNION SELECT unnest(['resident', 'health_summary']), $1, NULL",
+            versions(by_key),
+            literal(&serde_json::json!(key).to_string()[1..]),
+            versions(by_home)
         );
         let mut statement = connection.prepare(&sql)?;
-        let rows = statement.query_map([key], |row| Ok((row.get(0)?, row.get(1)?)))?;
-        subject.rows = rows.collect::<duckdb::Result<_>>()?;
+        for row in statement.query_map([key], |row| row.try_into())? {
+            let (register, key, entry): (String, String, Option<u64>) = row?;
+            subject.rows.insert((register, key));
+            subject.entries.extend(entry);
+        }
         Ok(subject)
     }
 
@@ -193,6 +213,15 @@ impl Subject {
     }
 
     fn condition(&self, table: &str, link: Link) -> String {
+        if table == "event_correction" && matches!(link, Link::OwnReadings | Link::SharedHome) {
+            // An old version is whose it was when it came.
+            let test = self.condition("sensor_event", link);
+            return if test == "false" {
+                test
+            } else {
+                format!("(SELECT {test} FROM (SELECT event_index AS log_index))")
+            };
+        }
         let (Self { own, shared, .. }, key) = (self, literal(&self.key));
         match link {
             Link::Person(columns) => {
@@ -208,10 +237,11 @@ impl Subject {
                 &during(&shared.stays, "dwelling_id", false),
                 &any(self.spans.iter().map(|it| it.rows(table))),
             ),
-            Link::Wearing => any([("device", civil::WEARER), ("attribution_row", "resident_key")]
-                .map(|(register, column)| {
-                    format!("register = '{register}' AND {}", has_cell(column, &self.key))
-                })),
+            Link::Wearing => format!(
+                "register IN ('device', 'attribution_row') AND if(register = 'device', {}, {})",
+                has_cell(civil::WEARER, &self.key),
+                has_cell("resident_key", &self.key)
+            ),
             // A device may have been described before the person was registered.
             Link::OwnDevices => any(own.stays.iter().map(|Stay { dwelling, last_index, .. }| {
                 let has_text = DEVICE_TEXTS.map(|it| format!("contains(cells, '\"{it}\":\"')"));
@@ -257,13 +287,24 @@ impl Subject {
     }
 
     fn register_rows(&self, (register, key): (&str, &str), erased: bool) -> String {
-        any(registers(erased)
-            .map(|(name, _)| format!("{register} = '{name}' AND {}", among(key, self.keys(name)))))
+        let exact = registers(erased)
+            .map(|(name, _)| format!("{register} = '{name}' AND {}", among(key, self.keys(name))));
+        format!("{} AND {}", among(key, self.rows.iter().map(|(_, key)| key)), any(exact))
     }
 
     /// Only the versions that name the person: a row may have been corrected to be about another.
     fn versions(&self, erased: bool) -> String {
-        any(registers(erased).map(|(name, link)| {
+        if self.entries.is_empty() {
+            return "false".to_owned();
+        }
+        let entries: Vec<String> = self.entries.iter().map(u64::to_string).collect();
+        let test = self.versions_in(registers(erased));
+        let keys = among("key", self.rows.iter().map(|(_, key)| key));
+        format!("log_index IN ({}) AND {keys} AND {test}", entries.join(", "))
+    }
+
+    fn versions_in(&self, registers: impl Iterator<Item = (&'static str, Link)>) -> String {
+        any(registers.map(|(name, link)| {
             let names = match link {
                 Link::Person(columns) => any(columns.iter().map(|it| has_cell(it, &self.key))),
                 Link::OwnHome(column) => during(&self.own.stays, column, false),

@@ -4,11 +4,13 @@
 use std::{
     collections::BTreeSet,
     hash::{DefaultHasher, Hash, Hasher},
+    time::SystemTime,
 };
 
 use arrow::{
     array::{Array, RecordBatch},
     compute::concat_batches,
+    datatypes::Schema,
     util::display::{ArrayFormatter, FormatOptions},
 };
 use parking_lot::Mutex;
@@ -16,7 +18,7 @@ use schema::sql::{identifier, literal};
 
 use super::super::{layout::sql_type_of, results::Key};
 use super::Reader;
-use crate::{Error, LOG_INDEX_KEY, SCHEMA, units, wants_rows};
+use crate::{Error, LOG_INDEX_KEY, SCHEMA, Touched, units, wants_rows};
 
 const ROWS_MAX: usize = 20_000;
 /// A longer text takes longer to parse than its query to run.
@@ -26,16 +28,23 @@ const UNFIT_MAX: usize = 4096;
 /// The hashes of queries whose results were too large or could not be written, so that they are not run twice again.
 static UNFIT: Mutex<BTreeSet<u64>> = Mutex::new(BTreeSet::new());
 
+/// A result as a SELECT of constants.
+#[derive(Debug)]
+pub struct Constant {
+    pub sql: String,
+    pub computed_at: SystemTime,
+}
+
 impl Reader {
-    /// A SELECT of the rows that a query of hearth's own has for this reader. They come from the cache of
+    /// A SELECT of the rows that a query has for this reader. They come from the cache of
     /// [`Self::fetch`], which is filled unless only columns are wanted.
     ///
     /// `None` if the query has to stand in the statement itself: its result is large, volatile or has a warning.
-    pub async fn as_constant(&self, sql: &str, today: i64) -> Result<Option<String>, Error> {
+    pub async fn as_constant(&self, sql: &str, today: i64) -> Result<Option<Constant>, Error> {
         let (params, sight) = (Vec::new(), self.sight.clone());
         let key = Key { day: today, params, sight, sql: sql.to_owned() };
         let mut hasher = DefaultHasher::new();
-        sql.hash(&mut hasher);
+        (sql, self.sight.as_ref().and_then(|it| it.regions.as_ref())).hash(&mut hasher);
         let (hash, results) = (hasher.finish(), &self.store.results);
         if self.own.is_some() || UNFIT.lock().contains(&hash) {
             return Ok(None);
@@ -59,12 +68,35 @@ impl Reader {
             unfit.insert(hash);
             return Ok(None);
         };
-        // DuckDB skips a WITH that nothing reads. Access checks and the audit log find the query's tables in it.
-        let tables = self.touched(&fetched.statement).await?.tables;
-        let tables = tables.iter().map(|it| format!(", {SCHEMA}.{}", identifier(it)));
-        let tables = tables.collect::<Vec<_>>().concat();
-        Ok(Some(format!("WITH hearth_sources AS (SELECT 1 FROM (SELECT 1){tables}) {select}")))
+        let sources = sources(&self.touched(&fetched.statement).await?, &fetched.schema);
+        let units: String = units::marked(sql).map(units::fen_mark).collect();
+        Ok(Some(Constant {
+            sql: format!("{units}WITH {sources} {select}"),
+            computed_at: fetched.computed_at,
+        }))
     }
+}
+
+/// DuckDB skips a WITH that nothing reads. Access checks and the audit log find in it what they would find in the
+/// query: its tables, whether it joins them, and the columns that name residents.
+fn sources(touched: &Touched, schema: &Schema) -> String {
+    let mut tables: Vec<String> =
+        touched.tables.iter().map(|it| format!(", {SCHEMA}.{}", identifier(it))).collect();
+    if tables.len() == 1 && !touched.is_single_table {
+        tables.push(format!("{} AS joined", tables[0]));
+    }
+    let names = schema.fields().iter().map(|field| field.name());
+    let people = names.filter(|name| touched.names_people(name));
+    let people: Vec<String> =
+        people.map(|name| format!("resident_key AS {}", identifier(name))).collect();
+    let sources = format!("hearth_sources AS (SELECT 1 FROM (SELECT 1){})", tables.concat());
+    if people.is_empty() {
+        return sources;
+    }
+    format!(
+        "{sources}, hearth_people AS (SELECT {} FROM (SELECT NULL AS resident_key))",
+        people.join(", ")
+    )
 }
 
 /// Each column is a JSON list of texts, which are cast to its type.

@@ -23,28 +23,33 @@ use super::super::{
     live_lists::{List, ListTable, find, handle_in, hold},
     query::classify,
 };
-use super::places::Places;
+use super::steps::{Making, Step};
 use crate::{Error, Sight};
 
-const TODAY: &str = "v_person";
+pub(super) const TODAY: &str = "v_person";
+/// Some columns of `v_person`.
+const POPULATION: &str = "v_population";
 const ANY_DAY: &str = "v_residence";
 /// These search the history of registers, and are cached only for callers who see everything.
 const HISTORIES: [&str; 2] = ["v_status_history", "v_former_payment"];
 /// A larger register is computed for each statement.
 const RESIDENTS_MAX: i64 = 2_500_000;
+/// The newest populations of regions are kept, up to so many times the register.
+const REGIONAL_COPIES: i64 = 3;
 const THREADS_MAX: u64 = 8;
 
 pub(super) fn is_named_in(sql: &str) -> bool {
     let is_named = |view: &&str| sql.contains(view) && tokens(sql).iter().any(|word| word.is(view));
-    [TODAY, ANY_DAY].iter().any(is_named)
+    [TODAY, POPULATION, ANY_DAY].iter().any(is_named)
 }
 
-/// Whether a view is cached for this caller, who must see every row and column below it.
+/// Whether a view is cached for this caller, who must see every column below it. Today's population is also cached
+/// for each set of regions.
 pub(super) fn applies(view: &str, sight: &Sight, at_us: Option<i64>) -> bool {
-    ([TODAY, ANY_DAY].contains(&view)
+    (view == TODAY
+        || view == ANY_DAY && sight.regions.is_none()
         || HISTORIES.contains(&view) && sight.is_all() && !sight.hides_restricted)
         && at_us.is_none()
-        && sight.regions.is_none()
         && sight.class >= Class::Personal
 }
 
@@ -52,53 +57,78 @@ pub(super) fn applies(view: &str, sight: &Sight, at_us: Option<i64>) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CachedView {
     name: String,
-    /// Computes it: from the stored tables, or from those without restricted people.
-    sql: String,
+    source: Source,
+    /// The steps that nothing else needs. They are made only if its rows are not cached.
+    pub(super) below: Vec<Step>,
     may_fill: bool,
+}
+
+/// What a view's rows are computed from.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Source {
+    /// Reads the stored tables, or the caller's copies.
+    sql: String,
+    regions: Option<Vec<String>>,
+    hides_restricted: bool,
 }
 
 impl CachedView {
     /// `named` are the tables in the statement's own text.
-    pub(super) fn new(name: String, filtered: Option<String>, named: &[String]) -> Self {
+    pub(super) fn new(
+        name: String,
+        filtered: Option<String>,
+        named: &[String],
+        sight: &Sight,
+    ) -> Self {
         // A report that names both reads only one. Today's lists must not wait for the history.
         let may_fill = name != ANY_DAY || !named.iter().any(|other| other == TODAY);
-        Self {
+        let source = Source {
             sql: filtered.unwrap_or_else(|| format!("FROM hearth.civil.{name}")),
-            name,
-            may_fill,
-        }
+            regions: sight.regions.clone(),
+            hides_restricted: sight.hides_restricted,
+        };
+        Self { name, source, below: Vec::new(), may_fill }
     }
 
     /// Creates the view over cached rows, or else as it is defined.
     pub(super) fn create_sql(&self, rows: Option<&Rows>) -> String {
         let cached = rows.map(|rows| format!("FROM hearth_cached('{}')", rows.handle));
-        format!("CREATE TEMP VIEW {} AS {}", self.name, cached.as_ref().unwrap_or(&self.sql))
+        format!("CREATE TEMP VIEW {} AS {}", self.name, cached.as_ref().unwrap_or(&self.source.sql))
     }
 
-    /// The rows for a transaction that sees exactly so many changes.
-    pub(super) fn rows(
-        &self,
-        connection: &Connection,
-        places: &Places,
-        changes: u64,
-    ) -> Result<Option<Arc<Rows>>, Error> {
+    /// The rows that a transaction sees, if they are cached or can be. Otherwise the view can be created as defined.
+    pub(super) fn rows(&self, making: &Making<'_>) -> Result<Option<Arc<Rows>>, Error> {
+        let &Making { connection, places, changes, .. } = making;
+        let Some(changes) = changes else { return making.make_all(&self.below).map(|_| None) };
         let sql = "SELECT hearth.civil.local_day()::VARCHAR, count(*) FROM hearth.civil.resident";
         let (day, residents): (String, i64) = connection
             .query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)))
             .map_err(|error| classify(&error))?;
-        let (cache, key) = (&places.views, (self.sql.clone(), changes, day));
+        let (cache, key) = (&places.views, (self.source.clone(), changes, day));
         let found = cache.kept.lock().iter().find(|rows| rows.key == key).cloned();
-        if found.is_some() || !self.may_fill || residents > RESIDENTS_MAX {
+        if found.is_some() {
             return Ok(found);
+        }
+        making.make_all(&self.below)?;
+        if !self.may_fill || residents > RESIDENTS_MAX {
+            return Ok(None);
         }
         // Nobody waits for another statement, whose time limit is not theirs.
         let Some(_filling) = cache.filling.try_lock() else { return Ok(None) };
-        let list = Arc::new(read(connection, &self.sql).map_err(|error| classify(&error))?);
-        let rows = Arc::new(Rows { key, handle: hold(&list), _list: list });
+        let list = Arc::new(read(connection, &self.source.sql).map_err(|error| classify(&error))?);
+        let rows = Arc::new(Rows { key, handle: hold(&list), list });
         let mut kept = cache.kept.lock();
         if places.changes() == Some(changes) {
-            kept.retain(|other| other.key.0 != self.sql);
-            kept.push(Arc::clone(&rows));
+            kept.retain(|other| other.key.0 != self.source);
+            kept.insert(0, Arc::clone(&rows));
+            let mut left = REGIONAL_COPIES * residents;
+            kept.retain(|other| {
+                other.key.0.regions.is_none() || {
+                    left -=
+                        1 + other.list.batches.iter().map(|it| it.num_rows() as i64).sum::<i64>();
+                    left >= 0
+                }
+            });
         }
         Ok(Some(rows))
     }
@@ -119,9 +149,9 @@ fn read(connection: &Connection, sql: &str) -> duckdb::Result<List> {
 #[derive(Debug)]
 pub(in crate::database) struct Rows {
     /// The query, the number of changes and the local day.
-    key: (String, u64, String),
+    key: (Source, u64, String),
     handle: String,
-    _list: Arc<List>,
+    list: Arc<List>,
 }
 
 #[derive(Debug, Default)]

@@ -17,12 +17,13 @@ use super::{
     city::visible_rows,
     narrow::Filter,
     places::{Keys, among, has_marks, in_regions, with_subqueries},
+    restricted_keys::{KeyTable, with_tables},
     tree::Found,
 };
 use crate::{
     CATALOG, Error, Parameter, SCHEMA, Sight,
     database::{Relation, engine::NO_LIMIT, layout::sql_type_of},
-    restricted::restricted_rows,
+    restricted::{is_of_other_kind, restricted_rows},
 };
 
 pub(super) const FEATURES: &str = "feature_current";
@@ -50,6 +51,8 @@ pub(super) struct TableCopy {
     /// Which rows are of restricted people or of limited tables.
     restricted: Option<String>,
     filters: Vec<Filter>,
+    /// The statement shows only so many of the first rows.
+    first_rows: Option<u64>,
     /// What the rows are taken from.
     source: String,
     /// The number of the live tables.
@@ -82,6 +85,7 @@ impl TableCopy {
             rows,
             restricted: sight.hides_restricted.then(|| restricted_rows(governing)).flatten(),
             filters: filters.cloned().collect(),
+            first_rows: found.first_rows.as_ref().filter(|it| it.table == name).map(|it| it.count),
             source: format!("{CATALOG}.{SCHEMA}.{}", identifier(&name)),
             live: world.live,
             name,
@@ -94,6 +98,14 @@ impl TableCopy {
         let before = self.restricted.as_deref().unwrap_or("false");
         self.restricted = Some(format!("({before} OR ({test}) IS TRUE)"));
         self.rows = self.rows.or_else(|| is_named.then(|| "true".to_owned()));
+        self
+    }
+
+    /// The same with the keys of restricted people in tables, if it is a view and would find them at each use.
+    pub(super) fn with_key_tables(mut self, tables: &mut Vec<KeyTable>) -> Self {
+        if self.rows.is_none() {
+            self.restricted = self.restricted.map(|test| with_tables(&test, tables));
+        }
         self
     }
 
@@ -145,7 +157,8 @@ impl TableCopy {
                 .and_then(|column| filter.sql(&column.kind, bound))
         }));
         let (read, tests) = (read.join(", "), tests.join(" AND "));
-        Ok(format!("CREATE TEMP TABLE {name} AS SELECT {read} FROM {table} WHERE {tests}"))
+        let limit = self.first_rows.map_or_default(|count| format!(" LIMIT {count}"));
+        Ok(format!("CREATE TEMP TABLE {name} AS SELECT {read} FROM {table} WHERE {tests}{limit}"))
     }
 
     /// The source of `feature_current`, which computes only the views and keys that the statement compares with.
@@ -231,7 +244,11 @@ pub(super) fn seen_rows(table: &str, regions: &[String]) -> Option<String> {
     if let [line] = lines
         && line.only.is_none()
     {
-        return Some(owned(line, regions));
+        let owned = owned(line, regions);
+        return Some(match is_of_other_kind(table) {
+            Some(of_other_kind) => format!("({owned} AND NOT {of_other_kind})"),
+            None => owned,
+        });
     }
     let test = |line: &Belongs| {
         let only = line.only.as_ref().map_or_else(String::new, |(column, value)| {

@@ -48,7 +48,7 @@ pub(super) fn steps(
     let mut steps = Vec::new();
     for (call, list) in calls.iter().zip(lists) {
         if sight.class < Class::Sensitive {
-            return Err(Error::Denied(FEATURES.to_owned()));
+            return Err(Error::denied(FEATURES.to_owned()));
         }
         let list = match restricted_entities(&call.entity).filter(|_| sight.hides_restricted) {
             Some(keys) => without_keys(&format!("({list}\n)"), &keys),

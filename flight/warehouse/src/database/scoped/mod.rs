@@ -20,8 +20,10 @@ mod names;
 mod narrow;
 mod places;
 mod portraits;
+mod restricted_keys;
 mod site;
 mod sources;
+mod steps;
 mod told;
 mod touched;
 mod tree;
@@ -37,13 +39,13 @@ use schema::sql::identifier;
 use serde::{Deserialize, Serialize};
 
 use self::{
-    cached::{CachedView, Rows},
+    cached::Rows,
     city::Sources,
-    copies::TableCopy,
     functions::{DESCRIPTIONS, PORTRAIT},
     names::of_copies,
     places::Keys,
     sources::tables,
+    steps::{Making, Step},
     tree::Found,
 };
 use super::{
@@ -92,18 +94,6 @@ pub(super) struct World {
     live: u64,
     /// Names of DuckDB's own that are found without a schema.
     taken: BTreeSet<String>,
-}
-
-/// One thing that is made in the transaction before the statement runs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Step {
-    Copy(TableCopy),
-    /// With the table that stands for it where only columns are asked for.
-    Cached(CachedView, TableCopy),
-    /// A view, a macro or a list, of copies.
-    Text(String),
-    /// A table of features by its name; the text has marks for keys, and reads what was recorded.
-    Features(String, String),
 }
 
 /// For whom a statement is rewritten, as of when, and with the calls that were taken out of it.
@@ -200,7 +190,7 @@ pub(super) fn touched(
 ) -> Result<Touched, Error> {
     let mut found = Found::trusting();
     found.look_through(&tree_of(connection, statement.sql())?)?;
-    Ok(Touched::of(&found, world))
+    Ok(Touched::of(connection, &found, world))
 }
 
 /// Finds out how a statement runs that the guard let through, and what was taken out of it: now, or as of a moment.
@@ -214,7 +204,7 @@ pub(super) fn scope(
 ) -> Result<Scoped, Error> {
     let is_narrowed = !sight.is_all() || at_us.is_some();
     if checked.explains() && is_narrowed {
-        return Err(Error::Denied(EXPLAIN.to_owned()));
+        return Err(Error::denied(EXPLAIN.to_owned()));
     }
     let is_ours = |name: &str| world.is_ours(name);
     // Whoever sees everything asks as they like, also about the past.
@@ -232,7 +222,8 @@ pub(super) fn scope(
         tree_of(connection, &runs[select..])
     }?;
     found.look_through(&tree)?;
-    let touched = Touched::of(&found, world);
+    found.first_rows = narrow::first_rows(&tree).filter(|_| apart.is_empty());
+    let touched = Touched::of(connection, &found, world);
     if !(touched.tables.iter().all(|table| table == LAKE_INVENTORY) && apart.is_empty()) {
         sight.check_free_sql()?;
     }
@@ -347,10 +338,10 @@ impl Scoped {
     pub(super) fn check_inputs(&self) -> Result<(), Error> {
         let computed = self.hidden.computed();
         if !computed.is_empty() {
-            return Err(computed.refusal("the statement", self.sight.class));
+            return Err(computed.statement_refusal(self.sight.class));
         }
         let unpublished = self.sources.as_ref().and_then(|it| it.refusal.clone());
-        unpublished.map_or(Ok(()), |why| Err(Error::Denied(why)))
+        unpublished.map_or(Ok(()), |why| Err(Error::denied(why)))
     }
 
     /// The statements that make its tables of features.
@@ -395,7 +386,7 @@ impl Scoped {
         pool: &Pool,
     ) -> Result<u64, Error> {
         let log_index = begin(connection, &pool.recorded)?;
-        for step in &self.steps {
+        for step in self.steps.iter().flat_map(Step::uncached) {
             let sql = match step {
                 Step::Copy(copy) => {
                     copy.view_sql(self.sight.regions.as_deref().unwrap_or_default())?
@@ -431,53 +422,9 @@ impl Scoped {
         };
         let bound =
             sets.and_then(|sets| if let [one] = sets { Some(one.as_slice()) } else { None });
-        let mut held = Vec::new();
-        for step in &self.steps {
-            let sql = if let (Step::Cached(view, _), Some(changes), Some(_)) = (step, changes, sets)
-            {
-                let rows = view.rows(connection, &pool.homes, changes);
-                let rows = rows.map_err(|error| self.censor(error))?;
-                held.extend(rows.clone());
-                view.create_sql(rows.as_deref())
-            } else {
-                step.sql(&keys, bound, sets.is_some())?
-            };
-            let made = connection.execute_batch(&sql);
-            made.map_err(|error| self.censor(classify(&error)))?;
-        }
+        let places = &pool.homes;
+        let making = Making { connection, places, changes, keys, bound, has_rows: sets.is_some() };
+        let held = making.make_all(&self.steps).map_err(|error| self.censor(error))?;
         Ok((log_index, held))
-    }
-}
-
-impl Step {
-    fn copied(&self) -> Option<String> {
-        if let Self::Copy(copy) = self { Some(copy.name().to_owned()) } else { None }
-    }
-
-    fn needs_keys(&self, has_rows: bool) -> bool {
-        match self {
-            Self::Copy(copy) => has_rows && copy.needs_keys(),
-            Self::Text(_) | Self::Cached(..) => false,
-            Self::Features(..) => true,
-        }
-    }
-
-    fn sql(
-        &self,
-        keys: &Keys,
-        bound: Option<&[Parameter]>,
-        has_rows: bool,
-    ) -> Result<String, Error> {
-        match self {
-            Self::Copy(copy) if has_rows => copy.sql(keys, bound),
-            Self::Cached(view, _) if has_rows => Ok(view.create_sql(None)),
-            Self::Copy(copy) | Self::Cached(_, copy) => copy.empty_sql(),
-            Self::Text(text) => Ok(text.clone()),
-            Self::Features(name, text) => {
-                let text = keys.fill_in(text);
-                let end = if has_rows { "" } else { " LIMIT 0" };
-                Ok(format!("CREATE TEMP TABLE {} AS {text}{end}", identifier(name)))
-            }
-        }
     }
 }

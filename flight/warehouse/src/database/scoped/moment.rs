@@ -12,6 +12,7 @@ use schema::table::{ColumnType, Mode, Table};
 use schema::{civil, utc};
 
 use super::super::{
+    corrections::and_old_versions,
     layout::{full_name, sql_type},
     lexer::{Token, tokens},
     query::classify,
@@ -84,7 +85,10 @@ pub(super) fn source(
             let came =
                 CAME.into_iter().find(|came| table.position(came).is_some()).ok_or_else(of_now)?;
             let table = full_name(table);
-            Ok(format!("(SELECT * FROM {table} WHERE {came} <= make_timestamp({at_us}))"))
+            let then = format!("make_timestamp({at_us})");
+            let old =
+                and_old_versions(name, &format!("event_recv_ts <= {then} AND recv_ts > {then}"));
+            Ok(format!("(SELECT * FROM {table} WHERE {came} <= {then}{old})"))
         }
         // The past is shown in today's regions, as the region macros do.
         Mode::Current if name == "region_path" => Ok(full_name(table)),
@@ -111,7 +115,7 @@ fn register(table: &Table, at_us: i64, reads: &dyn Fn(&str) -> bool) -> String {
             ColumnType::Real => ("\"DOUBLE\"", cell),
             ColumnType::Texts => ("[\"VARCHAR\"]", cell),
             ColumnType::Ints => ("[\"BIGINT\"]", cell),
-            ColumnType::Text | ColumnType::Reasons => ("\"VARCHAR\"", cell),
+            ColumnType::Text | ColumnType::Reasons | ColumnType::Vector => ("\"VARCHAR\"", cell),
         };
         kinds.push(format!("\"{}\":{kind}", column.name));
         columns.push(format!("{value} AS {name}"));

@@ -58,6 +58,36 @@ pub(super) fn filters(select: &Node) -> Vec<Filter> {
     found
 }
 
+/// A statement that only shows columns of a table's first rows, as the preview of a BI tool does.
+#[derive(Debug)]
+pub(super) struct FirstRows {
+    pub(super) table: String,
+    pub(super) count: u64,
+}
+
+pub(super) fn first_rows(tree: &Value) -> Option<FirstRows> {
+    let [statement] = tree["statements"].as_array()?.as_slice() else { return None };
+    let select = &statement["node"];
+    let [modifier] = select["modifiers"].as_array()?.as_slice() else { return None };
+    let is_column = |it: &Value| match text(&it["type"]) {
+        "COLUMN_REF" => true,
+        "STAR" => !has_items(&it["replace_list"]),
+        _ => false,
+    };
+    let is_plain = select["select_list"].as_array()?.iter().all(is_column)
+        && text(&select["from_table"]["type"]) == "BASE_TABLE"
+        && select["from_table"]["sample"].is_null()
+        && ["where_clause", "having", "qualify", "sample"].iter().all(|it| select[it].is_null())
+        && !has_items(&select["group_sets"])
+        && !has_items(&select["cte_map"]["map"])
+        && text(&select["aggregate_handling"]) == "STANDARD_HANDLING"
+        && text(&modifier["type"]) == "LIMIT_MODIFIER"
+        && modifier["offset"].is_null();
+    let Operand::Whole(count) = operand(&modifier["limit"])? else { return None };
+    let table = text(&select["from_table"]["table_name"]).to_lowercase();
+    is_plain.then_some(FirstRows { table, count: count.try_into().ok()? })
+}
+
 /// False where rows that go would change what others are joined with.
 fn add_sources(from: &Value, into: &mut Vec<Source>) -> bool {
     let called = |name: &str| {
@@ -293,6 +323,33 @@ mod tests {
             let bound =
                 [Cell::text("x"), Cell::text("not a number"), Cell::Int(3)].map(Parameter::from);
             assert_eq!(narrowed(sql, Some(&bound)).join(" | "), expected, "{sql}");
+        }
+    }
+
+    #[test]
+    fn only_a_plain_preview_copies_just_its_rows() {
+        let connection = Connection::open_in_memory().unwrap();
+        let count = |sql| first_rows(&tree_of(&connection, sql).unwrap()).map(|it| it.count);
+        assert_eq!(count("FROM t LIMIT 100"), Some(100));
+        assert_eq!(count("SELECT a AS b, t.* EXCLUDE (c) FROM t LIMIT 5"), Some(5));
+        for sql in [
+            "FROM t",
+            "FROM t LIMIT 5 OFFSET 5",
+            "FROM t LIMIT 5%",
+            "FROM t LIMIT ?",
+            "FROM t WHERE a > 1 LIMIT 5",
+            "FROM t ORDER BY a LIMIT 5",
+            "FROM t, u LIMIT 5",
+            "FROM t UNION FROM t LIMIT 5",
+            "FROM t USING SAMPLE 9 LIMIT 5",
+            "SELECT DISTINCT a FROM t LIMIT 5",
+            "SELECT count(*) FROM t LIMIT 5",
+            "SELECT a FROM t GROUP BY a LIMIT 5",
+            "SELECT a FROM t GROUP BY ALL LIMIT 5",
+            "SELECT * REPLACE (sum(a) OVER () AS a) FROM t LIMIT 5",
+            "WITH t AS (FROM t ORDER BY a) FROM t LIMIT 5",
+        ] {
+            assert_eq!(count(sql), None, "{sql}");
         }
     }
 

@@ -56,6 +56,7 @@ pub(in crate::database) struct Places {
     done: AtomicU64,
     kept: Mutex<VecDeque<Kept>>,
     pub(super) views: super::cached::Cache,
+    pub(in crate::database) history: super::restricted_keys::HistoryCache,
 }
 
 /// A change of the tables that is under way.
@@ -164,7 +165,7 @@ pub(super) fn with_subqueries(sql: &str, regions: &[String]) -> String {
     sql
 }
 
-fn list_of(connection: &Connection, sql: &str) -> Result<List, Error> {
+pub(super) fn list_of(connection: &Connection, sql: &str) -> Result<List, Error> {
     let schema = Arc::new(Schema::new(vec![Field::new("key", DataType::Utf8, true)]));
     let mut statement = connection.prepare(sql).map_err(|error| classify(&error))?;
     drop(statement.stream_arrow([]).map_err(|error| classify(&error))?);

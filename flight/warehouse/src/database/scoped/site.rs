@@ -55,7 +55,7 @@ pub(super) fn source(
 ) -> Result<String, Error> {
     let aggregate = |column: &SiteColumn| {
         let cell = match column.kind {
-            ValueType::Text => "v.text",
+            ValueType::Text | ValueType::Vector(_) => "v.text",
             ValueType::Date => "v.day",
             ValueType::Timestamp => "make_timestamp(CAST(v.number AS BIGINT))",
             _ => "v.number",

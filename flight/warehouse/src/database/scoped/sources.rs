@@ -31,7 +31,8 @@ pub(in crate::database) fn views_for_export(
     }
     let sight = Sight { hides_restricted: true, ..Sight::all() };
     let steps = tables(connection, world, (&sight, None), found)?;
-    steps.iter().map(|step| step.sql(&Keys::default(), None, true)).collect()
+    let steps = steps.iter().flat_map(Step::uncached);
+    steps.map(|step| step.sql(&Keys::default(), None, true)).collect()
 }
 
 /// The tables that a statement reads, and views over them behind what they are made of.
@@ -42,18 +43,30 @@ pub(super) fn tables(
     mut found: Found,
 ) -> Result<Vec<Step>, Error> {
     let named: Vec<String> = found.tables.keys().cloned().collect();
+    // Not those below a view, which may be cached and then is not read at all.
+    let is_costly = |(name, uses): &(&String, &usize)| **uses > 1 || *name == "register_history";
+    let costly: Vec<String> =
+        found.tables.iter().filter(is_costly).map(|it| it.0.clone()).collect();
+    let mut key_tables = Vec::new();
     let mut order = Vec::new();
     let is_cached = |name: &str| world.city.is_none() && cached::applies(name, sight, at_us);
     let is_stored = |name: &str| is_classed(name) || world.city.is_some() && is_published(name);
-    let is_whole = |name: &str| is_stored(name) || is_cached(name) && !sight.hides_restricted;
+    let sees_all_rows = !sight.hides_restricted && sight.regions.is_none();
+    let is_whole = |name: &str| is_stored(name) || is_cached(name) && sees_all_rows;
+    // What is needed even if today's population is cached.
+    let (is_leaf, mut needed) = (|name: &str| is_whole(name) || name == cached::TODAY, Vec::new());
+    let can_skip = is_cached(cached::TODAY) && !sees_all_rows;
     for name in &named {
+        if can_skip {
+            add(connection, world, (name, &is_leaf), &mut Found::trusting(), &mut needed)?;
+        }
         add(connection, world, (name, &is_whole), &mut found, &mut order)?;
     }
     // Only now is it known which columns all of them read.
-    let step = |(name, view): (String, Option<String>)| {
+    let mut step = |(name, view): (String, Option<String>)| {
         if is_cached(&name) {
             let empty = TableCopy::of(world.table(&name)?, world, sight, &found);
-            return Some(Ok(Step::Cached(CachedView::new(name, view, &named), empty)));
+            return Some(Ok(Step::Cached(CachedView::new(name, view, &named, sight), empty)));
         }
         if let Some(text) = view {
             let text = at_us.map_or(text.clone(), |at_us| moment::on_that_day(&text, at_us));
@@ -62,8 +75,12 @@ pub(super) fn tables(
                 identifier(&name)
             ))));
         }
-        let copy = TableCopy::of(world.table(&name)?, world, sight, &found)
-            .without(site::limited_rows(&world.site, sight, &name), named.contains(&name));
+        let mut copy = TableCopy::of(world.table(&name)?, world, sight, &found);
+        if costly.contains(&name) {
+            copy = copy.with_key_tables(&mut key_tables);
+        }
+        let copy =
+            copy.without(site::limited_rows(&world.site, sight, &name), named.contains(&name));
         let reads = |column: &str| found.reads(&name, column) || copy.tests(column);
         let declared = world.site.table(&name);
         let stored = |table: &str| match at_us {
@@ -73,7 +90,17 @@ pub(super) fn tables(
         let source = declared.map_or_else(|| stored(&name), |it| site::source(it, &reads, &stored));
         Some(source.map(|source| Step::Copy(copy.out_of(source))))
     };
-    order.into_iter().filter_map(step).collect()
+    let (mut steps, mut below) = (Vec::new(), Vec::new());
+    for (name, view) in order {
+        let is_skipped = can_skip && needed.iter().all(|(other, _)| *other != name);
+        let is_today = name == cached::TODAY;
+        let Some(mut made) = step((name, view)).transpose()? else { continue };
+        if let (Step::Cached(view, _), true) = (&mut made, is_today) {
+            view.below = std::mem::take(&mut below);
+        }
+        if is_skipped { &mut below } else { &mut steps }.push(made);
+    }
+    Ok(key_tables.into_iter().map(Step::RestrictedKeys).chain(steps).collect())
 }
 
 /// Adds a table after those below it. A view that `is_whole` is read as it is, without these.

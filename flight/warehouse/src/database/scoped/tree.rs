@@ -10,7 +10,7 @@ use super::{
     super::open::one_line,
     functions::{self, PORTRAIT},
     names::name_of,
-    narrow::{Filter, filters},
+    narrow::{Filter, FirstRows, filters},
 };
 use crate::Error;
 
@@ -83,7 +83,8 @@ pub(super) struct Found {
     pub(super) functions: BTreeSet<String>,
     /// Comparisons with what stands in the text.
     pub(super) filters: Vec<Filter>,
-    /// Columns that are handed on under another name.
+    pub(super) first_rows: Option<FirstRows>,
+    /// Columns that are handed on under another name. An expression's own name is empty.
     pub(super) renamed: Vec<(String, String)>,
     /// Everything that may be a column, or a part of its name.
     words: BTreeSet<String>,
@@ -213,10 +214,9 @@ impl Found {
         self.filters.extend(filters(node));
         for each in part(node, "select_list").as_array().into_iter().flatten() {
             let (alias, column) = (text(&each["alias"]), each["column_names"].as_array());
-            if let Some(column) = column.and_then(|names| names.last())
-                && !alias.is_empty()
-            {
-                self.renamed.push((text(column).to_lowercase(), alias.to_lowercase()));
+            if !alias.is_empty() {
+                let column = column.and_then(|names| names.last()).map_or("", text);
+                self.renamed.push((column.to_lowercase(), alias.to_lowercase()));
             }
         }
         let done = self.children(node);

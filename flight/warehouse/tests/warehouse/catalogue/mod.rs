@@ -23,8 +23,8 @@ use arrow::{
     datatypes::{DataType, Float64Type, Int64Type, TimeUnit},
     util::display::{ArrayFormatter, FormatOptions},
 };
+use reports::query::to_cell;
 use reports::{Answer, Audience, Binding, Fewest, Kind, Language, Output, Rendered, Report, Value};
-use schema::table::Cell;
 use warehouse::Warehouse;
 
 use crate::folder::open;
@@ -129,16 +129,6 @@ const CHECKS: &[(&str, Check, &[Asking])] = &[
 
 fn checks() -> impl Iterator<Item = &'static (&'static str, Check, &'static [Asking])> {
     CHECKS.iter().chain(planning::CHECKS)
-}
-
-fn to_cell(value: &Value) -> Cell {
-    match value {
-        Value::Int(value) => Cell::Int(*value),
-        Value::Text(value) => Cell::text(value),
-        Value::Time(value) => Cell::Time(*value),
-        Value::Date(value) => Cell::Date(*value),
-        other => panic!("no parameter is {other:?}"),
-    }
 }
 
 fn values(column: &ArrayRef) -> Vec<Value> {

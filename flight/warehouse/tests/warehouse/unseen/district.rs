@@ -83,6 +83,8 @@ fn row(table: &Table, place: Place, sight: &Sight, is_seen: bool, hidden: u64) -
         match (table.name, column.name) {
             // These are validated, or change the clock for every reader.
             (_, "geojson" | "successor") | ("time_zone", "name") => return Cell::Null,
+            // No correction may delete an event, and no entry has this index.
+            ("event_correction", "event_index") => return Cell::Int(-987_654_321),
             // Random keys would collide, and so change the number of rows.
             ("region_path", "code12") => return Cell::Text(place.key(column.name)),
             ("lake_file", "first_index") => {
@@ -148,7 +150,7 @@ fn value(kind: ColumnType, dice: &mut Chance, is_hidden: bool) -> Cell {
         ColumnType::Bool => Cell::Bool(dice.below(2) == 0),
         ColumnType::Int => Cell::Int(*dice.one(numbers)),
         ColumnType::Real => Cell::Real(*dice.one(numbers) as f64 / 2.0),
-        ColumnType::Text => Cell::Text(text(dice)),
+        ColumnType::Text | ColumnType::Vector => Cell::Text(text(dice)),
         ColumnType::Time => {
             Cell::Time(1_767_000_000_000_000 + dice.below(90) as i64 * 86_400_000_000)
         }

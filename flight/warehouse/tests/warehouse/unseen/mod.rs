@@ -1,7 +1,6 @@
 //! What a caller may not see changes no answer.
 
 mod district;
-mod pace;
 mod questions;
 
 use arrow::util::pretty::pretty_format_batches;
@@ -120,6 +119,26 @@ async fn each_table_shows_the_rows_of_the_callers_streets() {
             limited.replace_range(start..start + limited[start..].find('}').unwrap(), "");
         }
         assert_eq!(limited, told(&whole, &sql).await, "{sql}");
+    }
+}
+
+#[tokio::test]
+async fn a_cached_population_is_that_of_the_callers_streets() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = district(folder.path(), &Sight::all(), 1);
+    let everybody = "SELECT resident_key FROM v_person";
+    for _ in 0..2 {
+        for at in 0..STREETS {
+            let reader = warehouse.reader().seen_by(&sight(&[at], Class::Sensitive));
+            let own = format!("{everybody} WHERE resident_key LIKE 'resident_key {at}.%'");
+            let expected = told(&warehouse.reader(), &own).await;
+            assert!(expected.contains("resident_key 0.1") == (at == 0), "{expected}");
+            assert_eq!(told(&reader, everybody).await, expected);
+            let joined = format!("{everybody} SEMI JOIN resident USING (resident_key)");
+            assert_eq!(told(&reader, &joined).await, expected);
+            let preview = told(&reader, "SELECT resident_key FROM visit LIMIT 2").await;
+            assert_eq!(preview.matches(&format!("resident_key {at}.")).count(), 2, "{preview}");
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use crate::ServingError;
 use crate::scorer::outbox::Outbox;
 use crate::scorer::policy::Causes;
 use crate::scorer::schedule::{Due, Schedule};
+use crate::scorer::unused_counts::KindBits;
 use crate::scorer::version::Version;
 use crate::watch::Codes;
 use features::{Payload, RowBatch};
@@ -84,9 +85,8 @@ impl Evaluation {
         }
         let has_new_windows = self.row_count() > first;
         if let Some((batch, at)) = batched {
-            let added =
-                self.rows.add_with(state, model, &due.key, |rows| batch.copy_into(view, at, rows));
-            self.check_row(first * width, &added);
+            let counted = self.add_batched(state, version, &due.key, batch, at);
+            schedule.set_counted(&due, counted);
         } else if !has_new_windows {
             // Each window is scored once. Scoring the newest again after late ones could repeat its alert.
             let is_scored = previous.is_some() && !due.causes.any(Causes::ROW) && !due.was_held;
@@ -132,6 +132,25 @@ impl Evaluation {
             tracked.is_alert_pending = true;
             tracked.settled = 0;
         }
+    }
+
+    /// Adds the row at a position of a batch, and returns the unused kinds that it has counted.
+    fn add_batched(
+        &mut self,
+        state: &dyn ScoringState,
+        version: &Version,
+        key: &str,
+        batch: &RowBatch,
+        at: usize,
+    ) -> KindBits {
+        let (Version { model, view, .. }, from) = (version, self.rows.features.values.len());
+        let added = self.rows.add_with(state, model, key, |rows| batch.copy_into(view, at, rows));
+        let (read, unused) = (&self.rows.features, version.unused_counts());
+        let counted = unused
+            .filter(|_| matches!(added, Ok(true)))
+            .map_or(0, |it| it.counted_in(&read.values[from..], &read.statuses[from..]));
+        self.check_row(from, &added);
+        counted
     }
 
     /// Adds a row for each new window, or for those that `[confirm]` selects.
@@ -189,7 +208,7 @@ impl Evaluation {
         }
     }
 
-    /// Covers all that a model and its explanation read of a row without sequences, and the entity's newest score.
+    /// Covers all that a model and its explanation read of a row, and the entity's newest score.
     pub(super) fn hash(&self, row: usize, score: f64) -> u64 {
         let (rows, cells) =
             (&self.rows.features, row * self.rows.width..(row + 1) * self.rows.width);
@@ -199,9 +218,12 @@ impl Evaluation {
             hash = xxh3_64_with_seed(&cell.to_le_bytes(), hash);
         }
         for (_, payload) in rows.payloads.range(cells) {
-            if let Payload::Text(text) = payload {
-                hash = xxh3_64_with_seed(text.as_bytes(), hash);
-            }
+            hash = match payload {
+                Payload::Text(text) => xxh3_64_with_seed(text.as_bytes(), hash),
+                Payload::Sequence(numbers) => {
+                    numbers.iter().fold(hash, |hash, it| xxh3_64_with_seed(&it.to_le_bytes(), hash))
+                }
+            };
         }
         hash
     }

@@ -115,7 +115,7 @@ fn send_samples(host: &MemoryHost, minute: i64) {
         let samples = state.features.samples_mut();
         samples.advance(At { time_us: at_us, ..at });
         samples.add_acceleration(slot, at_us - 10_000_000, 50_000, &[[0, 0, 16_000_000]; 200]);
-        vec![Touch { entity, slot: slot as u32, kind, at_us, is_live: true }]
+        vec![Touch { entity, slot: slot as u32, kind_code: kind.code(), at_us, is_live: true }]
     });
 }
 
@@ -140,4 +140,46 @@ async fn windows_that_leave_the_buffer_unscored_are_counted() {
         assert!(rows_read > 0);
         assert_eq!(worker.progress.gaps.load(SeqCst), gaps);
     }
+}
+
+#[tokio::test]
+async fn a_count_that_the_model_does_not_use_is_read_only_until_it_is_above_zero() {
+    let dir = tempfile::tempdir().unwrap();
+    let (host, serving) = open(dir.path(), "fall_risk").await;
+    host.leader.send_replace(Some(1));
+    let mut worker = Worker::new(serving, "fall_risk", host.input_feed());
+    work(&host, &mut worker).await;
+    for (name, is_live, wakes, rows_read) in [
+        ("door", true, false, 1),
+        ("door", true, false, 0),
+        ("motion", true, false, 1),
+        ("motion", true, false, 0),
+        ("gait_speed", true, true, 1),
+        ("gait_speed", true, true, 1),
+        // A past event mutes the resident's alerts, and the next live one has to end that.
+        ("door", false, false, 1),
+        ("door", true, false, 1),
+        ("door", true, false, 0),
+    ] {
+        host.apply(|state, at| {
+            let (entity, kind) = (EntityKind::Resident, name.parse::<Kind>().unwrap());
+            let at_us = NOW_US - 1_000_000 + at.index as i64;
+            state.features.record(entity, "r", kind, at_us, 1.0);
+            let slot = state.features.find(entity, "r").unwrap() as u32;
+            vec![Touch { entity, slot, kind_code: kind.code(), at_us, is_live }]
+        });
+        assert_eq!(worker.progress.feed.oldest_us().is_some(), wakes, "{name}");
+        assert_eq!(work(&host, &mut worker).await.0[0], rows_read, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn a_model_ignores_exactly_the_features_that_no_tree_splits_on() {
+    let dir = tempfile::tempdir().unwrap();
+    let (_, serving) = open(dir.path(), "fall_risk").await;
+    let loaded = serving.models.in_memory("fall_risk", "4").unwrap();
+    let names = loaded.manifest().features.iter().enumerate();
+    let ignored: Vec<_> =
+        names.filter(|(at, _)| loaded.model().ignores(*at)).map(|it| it.1).collect();
+    assert_eq!(ignored, ["door_n_1d", "motion_n_1d", "motion_n_7d"]);
 }

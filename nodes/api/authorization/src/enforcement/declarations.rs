@@ -55,6 +55,9 @@ pub(super) struct Message {
     pub(super) disclosed_until: Option<String>,
     pub(super) groups: String,
     pub(super) partition: Option<String>,
+    /// The protocol's build script reads it.
+    #[serde(rename = "localized")]
+    _localized: String,
     #[serde(flatten)]
     pub(super) labels: Labels,
 }

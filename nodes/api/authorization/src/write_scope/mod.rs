@@ -40,7 +40,7 @@ pub(crate) async fn commit_reviewed(
     if let Command::PushView { text, .. } = command {
         check_site_columns(replica, text).await?;
     }
-    let is_urgent = matches!(command, Command::StepCase(_) | Command::StepSeenCase(..))
+    let is_urgent = matches!(command, Command::StepCase(_))
         || matches!(command, Command::StepDesk(step)
             if matches!(**step, DeskStep::LogCall { .. } | DeskStep::Evacuate { .. }));
     let answered = if is_urgent {
@@ -101,9 +101,7 @@ impl<'a> Scope<'a> {
             Command::UpsertRows { table, rows } => Self::TableRows(table, u64::MAX, rows),
             Command::LoadRows { table, columns, rows } => Self::TableRows(table, *columns, rows),
             Command::TellRows { feed, rows, .. } => Self::FeedRows(feed, rows),
-            Command::StepCase(step) | Command::StepSeenCase(step, _) => {
-                Self::Cases([&step.alert_id, &step.into])
-            }
+            Command::StepCase(step) => Self::Cases([&step.alert_id, &step.into]),
             Command::SetRoster { roster, .. } => Self::Region(&roster.region),
             Command::BeginSilence(silence) => Self::Silence(silence),
             Command::EndSilence { silence_id, .. } => {
@@ -113,8 +111,7 @@ impl<'a> Scope<'a> {
             Command::StepDesk(step) => Self::of_desk(state, step),
             Command::StepCheckIn(step) => match &**step {
                 CheckInStep::SetRescueNote { resident, .. } => Self::Resident(resident),
-                CheckInStep::SetLinkage { .. }
-                | CheckInStep::Report(_)
+                CheckInStep::Report(_)
                 | CheckInStep::ReserveCall { .. }
                 | CheckInStep::ReleaseCall { .. } => Self::District,
             },
@@ -122,26 +119,21 @@ impl<'a> Scope<'a> {
             Command::StepClaim(step) => Self::of_claim(state, step),
             Command::StepVault(VaultStep::Set { key, .. }) => Self::Person(key),
             Command::DecideMeal(meal) => Self::Resident(&meal.resident),
-            Command::RecordDecision(record) => Self::of_decision(state, record),
-            Command::RecordReview(review) => Self::of_review(state, &review.entity),
+            Command::RecordDecision(record) => {
+                Self::of_decision(state, &record.view, &record.entity)
+            }
+            Command::RecordReview(review) => Self::of_review(state, review),
             // The rows of an import depend on each other, so its draft checks them, with `rows::check_row`.
             Command::StepSaved { .. } | Command::StepImport(_) => Self::Nowhere,
             // Calls send events in encoded form, and check each with `covers_device`.
             Command::IngestEvents { .. }
-            | Command::IngestSamples { .. }
             | Command::IngestAndCapture { .. }
-            | Command::SetRules(_)
-            | Command::RegisterModel(_)
-            | Command::ChangeModel(_)
             | Command::RecordScores { .. }
-            | Command::ActOnAlert(_)
             | Command::Tick
             | Command::CheckState { .. }
             | Command::ReportState { .. }
             | Command::PushModel(_)
-            | Command::PushDetector(..)
             | Command::ReportModel(_)
-            | Command::ReportMeasuredModel(..)
             | Command::StepModel(_)
             | Command::AssignModel { .. }
             | Command::CompareModel { .. }
@@ -152,14 +144,13 @@ impl<'a> Scope<'a> {
             | Command::RouteNotices(_)
             | Command::RecordSource { .. }
             | Command::DeclareFeed(_)
-            | Command::IngestRows(_)
             | Command::RecordDeadLetters(_)
             | Command::ReportUnreadable(_)
             | Command::PushRules(_)
             | Command::PushView { .. }
             | Command::RetireView { .. }
-            | Command::RecordNamedOutcome { .. }
-            | Command::FeedRows(_)
+            | Command::ActivateView(_)
+            | Command::LabelModel(_)
             | Command::AgreeOn(_)
             | Command::Found(_)
             | Command::SetFeedReading { .. }
@@ -177,8 +168,9 @@ impl<'a> Scope<'a> {
             | Command::StepVault(_)
             | Command::RewriteLake { .. }
             | Command::SealMonth(_)
-            | Command::DeclareKind(_)
-            | Command::DeclareBodyKind(_)
+            | Command::DeclareKind { .. }
+            | Command::ChangeKinds(_)
+            | Command::CorrectEvents(_)
             | Command::SetListAnswers { .. }
             | Command::SetSender { .. }
             | Command::RecordSourceProgress { .. }
@@ -190,8 +182,8 @@ impl<'a> Scope<'a> {
             | Command::SetSampleSummaries(_)
             | Command::Backfill { .. }
             | Command::RecordServed(_)
+            | Command::ReleaseCaptures(_)
             | Command::StoreScores(_)
-            | Command::StoreScoresWithBases(..)
             | Command::ChangeSetting { .. } => Self::District,
         }
     }
@@ -233,19 +225,19 @@ impl<'a> Scope<'a> {
         }
     }
 
-    fn of_decision(state: &State, record: &'a ledger::DecisionRecord) -> Self {
-        let view = state.scoring().views.named(&record.view);
-        let kind = view.map_or(EntityKind::Resident, |view| view.entity());
-        if record.entity.is_empty() || kind.is_public() {
+    fn of_decision(state: &State, view: &str, entity: &'a str) -> Self {
+        let kind = state.scoring().views.entity_of(view).unwrap_or(EntityKind::Resident);
+        if entity.is_empty() || kind.is_public() {
             return Self::Nowhere;
         }
-        Self::Entity(kind, &record.entity)
+        Self::Entity(kind, entity)
     }
 
-    /// A review lacks the type of its entity. Types other than residents are checked when its decision is read.
-    fn of_review(state: &State, entity: &'a str) -> Self {
-        let is_resident = state.rows().has("resident", entity.as_bytes());
-        if is_resident { Self::Resident(entity) } else { Self::Nowhere }
+    /// That of its decision. One that has left the memory was checked when it was read for the hash in the review.
+    fn of_review(state: &State, review: &'a ledger::ReviewRecord) -> Self {
+        let entries = state.ledger().entries_of(&review.decision_id);
+        let decision = entries.first().and_then(|entry| entry.decision());
+        decision.map_or(Self::Nowhere, |it| Self::of_decision(state, &it.view, &review.entity))
     }
 }
 
@@ -316,7 +308,8 @@ fn check_cases(state: &State, caller: &Caller, ids: [&str; 2]) -> Result<(), Sta
     for id in ids.into_iter().filter(|id| !id.is_empty()) {
         if !state.cases().alerts.get(id).is_some_and(|alert| caller.sees_region(&alert.region)) {
             mark_refused();
-            return Err(Status::not_found(format!("no alert {id:?} in {}", caller.area)));
+            let why = cases::refusal_texts::alert_outside_area(id, caller.area.to_string());
+            return Err(proto::status(tonic::Code::NotFound, why));
         }
     }
     Ok(())

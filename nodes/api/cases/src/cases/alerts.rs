@@ -3,6 +3,7 @@
 use super::message::alert_message;
 use super::{assignees, casework, family_feed, open_cases, shifts, silences};
 use crate::field_work::rescue;
+use crate::refusal_texts;
 use authorization::Api;
 use authorization::caller::{acting, current, within};
 use authorization::reading::{check_resumed, history, reach};
@@ -17,13 +18,14 @@ use proto::hearth::{
     ActRequest, Alert, FamilyFeedRequest, FamilyUpdate, ListAlertsRequest, ListAlertsResponse,
     WatchAlertsRequest,
 };
+use proto::status;
 use raft::ReadLevel;
 use state::{Command, Level, Reply, State};
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status};
+use tonic::{Code, Request, Response, Status};
 
 /// Alerts in one answer unless the caller says less.
 const LIST_MAX: usize = 1_000;
@@ -164,7 +166,7 @@ pub(crate) async fn act(api: &Api, mut request: ActRequest) -> Result<Alert, Sta
         return Err(Status::invalid_argument(said));
     };
     if request.actor.is_empty() {
-        return Err(Status::invalid_argument("say who acts: actor is empty"));
+        return Err(status(Code::InvalidArgument, refusal_texts::actor_required()));
     }
     for (name, text) in [
         ("actor", &request.actor),
@@ -176,10 +178,10 @@ pub(crate) async fn act(api: &Api, mut request: ActRequest) -> Result<Alert, Sta
         ("reference", &request.reference),
     ] {
         if text.len() > TEXT_BYTES_MAX {
-            return Err(Status::invalid_argument(format!(
-                "{name} may have {TEXT_BYTES_MAX} bytes, it has {}",
-                text.len()
-            )));
+            return Err(status(
+                Code::InvalidArgument,
+                schema::text::shared::text_too_long(name, TEXT_BYTES_MAX, text.len()),
+            ));
         }
     }
     let command = step_command(&api.replica.machine().read(), action, request)?;
@@ -192,6 +194,8 @@ pub(crate) async fn act(api: &Api, mut request: ActRequest) -> Result<Alert, Sta
 }
 
 fn step_command(state: &State, action: Action, request: ActRequest) -> Result<Command, Status> {
+    let revision = (request.revision > 0).then_some(request.revision);
+    let is_logged = state.level() >= Level::V2;
     let step = Box::new(CaseStep {
         alert_id: request.alert_id,
         action,
@@ -205,26 +209,21 @@ fn step_command(state: &State, action: Action, request: ActRequest) -> Result<Co
         happened_us: request.happened_us,
         silence_s: request.silence_s,
         into: request.into,
+        revision: revision.filter(|_| is_logged),
     });
     let known = state.cases().alerts.get(&step.alert_id);
     let known = known.filter(|it| current().sees_region(&it.region) && !step.is_retry_on(it));
     let names_other =
         request.only_known && !["", step.actor.as_str()].contains(&step.assignee.as_str());
     if names_other && known.is_some_and(|it| !assignees::is_known(state, it, &step.assignee)) {
-        return Err(Status::failed_precondition(format!(
-            "no account, roster or contact has the name \"{:.64}\"",
-            step.assignee
-        )));
-    }
-    if request.revision == 0 {
-        return Ok(Command::StepCase(step));
-    }
-    if state.level() >= Level::V2 {
-        return Ok(Command::StepSeenCase(step, request.revision));
+        let name = format!("{:.64}", step.assignee);
+        return Err(status(Code::FailedPrecondition, refusal_texts::assignee_unknown(name)));
     }
     // Until an upgrade is finished the log cannot carry the revision, so this node compares it with its own copy.
-    if let Some(alert) = known.filter(|it| it.transitions >= request.revision) {
-        cases::check_revision(alert, &step.actor, request.revision).map_err(from_refusal)?;
+    if let Some(revision) = revision.filter(|_| !is_logged)
+        && let Some(alert) = known.filter(|it| it.transitions >= revision)
+    {
+        cases::check_revision(alert, &step.actor, revision).map_err(from_refusal)?;
     }
     Ok(Command::StepCase(step))
 }

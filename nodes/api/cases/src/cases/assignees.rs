@@ -1,16 +1,18 @@
 //! Whom staff mean when they type a name.
 
+use crate::refusal_texts;
 use cases::Alert;
+use proto::status;
 use registers::identities::contacts_of;
 use state::State;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// The account with this name or shown name. Any other name stays as it is.
 pub(super) fn resolve(state: &State, name: &str) -> Result<String, Status> {
     match state.access().accounts_called(name.trim())[..] {
         [] => Ok(name.trim().to_owned()),
         [account] => Ok(account.to_owned()),
-        _ => Err(Status::invalid_argument("several people have this name: give the account")),
+        _ => Err(status(Code::InvalidArgument, refusal_texts::assignee_ambiguous())),
     }
 }
 

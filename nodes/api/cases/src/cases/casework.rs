@@ -1,5 +1,6 @@
 //! The configuration of casework as text, and the notices on their way.
 
+use crate::refusal_texts;
 use authorization::Api;
 use authorization::caller::{acting, current};
 use authorization::status::from_raft;
@@ -9,10 +10,11 @@ use proto::hearth::{
     Alert, Linkage, LinkageChange, ListNoticesRequest, ListNoticesResponse, ListRostersResponse,
     Notice, Roster, SetLinkageRequest, SetRosterRequest,
 };
+use proto::status;
 use replica::identities::unlock_or_create;
 use serde::de::DeserializeOwned;
-use state::{CheckInStep, Command, Reply};
-use tonic::Status;
+use state::{Command, Reply};
+use tonic::{Code, Status};
 
 /// Longest text of a configuration, in bytes.
 const TOML_BYTES_MAX: usize = 1 << 20;
@@ -44,15 +46,11 @@ pub(super) async fn set_linkage(api: &Api, request: SetLinkageRequest) -> Result
     let linkage: cases::Linkage = parse("linkage", &request.toml)?;
     let mut message = linkage_message(&linkage)?;
     message.unknown_kinds = api.replica.machine().read().unknown_kinds(linkage.kinds());
-    let command = if linkage.check_in.is_default() {
-        Command::SetLinkage { linkage: Box::new(linkage), actor }
-    } else {
+    if !linkage.check_in.is_default() {
         // The vault's key signs the links of check-ins.
         unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
-        let (check_in, linkage) = (linkage.check_in.clone(), Box::new(linkage));
-        Command::StepCheckIn(Box::new(CheckInStep::SetLinkage { linkage, check_in, actor }))
-    };
-    propose(api, &command).await?;
+    }
+    propose(api, &Command::SetLinkage { linkage: Box::new(linkage), actor }).await?;
     Ok(message)
 }
 
@@ -70,9 +68,7 @@ pub(super) async fn set_roster(api: &Api, request: SetRosterRequest) -> Result<R
     let removed = removed_from(&api.replica.machine().read(), &roster);
     if !removed.is_empty() {
         let names = removed.join(", ");
-        return Err(Status::invalid_argument(format!(
-            "the account of {names} was removed: take them off the roster"
-        )));
+        return Err(status(Code::InvalidArgument, refusal_texts::roster_account_removed(names)));
     }
     let command = Command::SetRoster { roster: Box::new(roster.clone()), actor };
     propose(api, &command).await?;
@@ -125,22 +121,16 @@ fn check_actor(actor: &str) -> Result<(), Status> {
 
 fn parse<T: DeserializeOwned>(what: &str, text: &str) -> Result<T, Status> {
     if text.len() > TOML_BYTES_MAX {
-        return Err(Status::invalid_argument(format!(
-            "a {what} may have {TOML_BYTES_MAX} bytes, it has {}",
-            text.len()
-        )));
+        return Err(status(
+            Code::InvalidArgument,
+            schema::text::shared::text_too_long(format!("a {what}"), TOML_BYTES_MAX, text.len()),
+        ));
     }
     if text.trim_start().starts_with('{') {
         return serde_json::from_str(text)
             .map_err(|error| Status::invalid_argument(format!("{what}: {error}")));
     }
-    toml::from_str(text).map_err(|error| {
-        let line = error.span().map_or(1, |span| {
-            text.get(..span.start).map_or(1, |before| before.matches('\n').count() + 1)
-        });
-        let said = error.message().replace('\n', " ");
-        Status::invalid_argument(format!("{what}, line {line}: {said}"))
-    })
+    schema::text::from_toml(text).map_err(|why| Status::invalid_argument(format!("{what}, {why}")))
 }
 
 async fn propose(api: &Api, command: &Command) -> Result<(), Status> {
@@ -187,7 +177,7 @@ pub(super) fn add_attempts(state: &state::State, alert: &mut Alert) {
     for told in told.iter_mut().filter(|told| told.reached_us == 0) {
         if let Some(notice) = state.cases().casework.outbox.unreached(alert_id, &told.person) {
             told.attempts = notice.attempts;
-            told.error.clone_from(&notice.error);
+            told.error = notice.error.encode();
         }
     }
 }

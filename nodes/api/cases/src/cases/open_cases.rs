@@ -1,16 +1,17 @@
 //! What `GET /v1/alerts` lists: which alerts, in what order, and where and about whom each is.
 
 use super::message::alert_message;
+use crate::refusal_texts;
 use authorization::caller::current;
 use cases::{Alert, Category};
 use handlers::paging::Page;
 use handlers::{paging, sent};
 use proto::hearth::{Person, Roster};
-use proto::{hearth, json as messages};
+use proto::{hearth, json as messages, status};
 use serde_json::{Value, json};
 use state::State;
 use std::collections::BTreeMap;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Open alerts in one answer.
 const OPEN_MAX: usize = 500;
@@ -67,9 +68,7 @@ pub(super) fn cursor<'a>(
 ) -> Result<Option<&'a Alert>, Status> {
     let found = state.cases().alerts.get(id).filter(|alert| current().sees_region(&alert.region));
     if found.is_none() && !id.is_empty() {
-        return Err(Status::not_found(format!(
-            "no alert {id:?}: begin again with an empty `{field}`"
-        )));
+        return Err(status(Code::NotFound, refusal_texts::alert_cursor_unknown(id, field)));
     }
     Ok(found)
 }

@@ -10,8 +10,10 @@ use proto::hearth::{
     AcceptHandoverRequest, Alert, DrillRequest, HandOverRequest, Handover, ListHandoversRequest,
     ListHandoversResponse, LogCallRequest,
 };
+use proto::status;
+use schema::text::shared::alert_not_in_area;
 use state::{DeskStep, Reply, State};
-use tonic::Status;
+use tonic::{Code, Status};
 
 const NAME_BYTES_MAX: usize = 128;
 const CALL_NOTE_BYTES_MAX: usize = 2_048;
@@ -92,19 +94,23 @@ pub(super) async fn hand_over(api: &Api, request: HandOverRequest) -> Result<Han
         let state = api.replica.machine().read();
         let is_known = api.is_open || state.access().account(&to).is_some();
         if to.len() > NAME_BYTES_MAX || !(to.is_empty() || is_known) {
-            return Err(Status::invalid_argument(format!("there is no account \"{to:.64}\"")));
+            return Err(status(
+                Code::InvalidArgument,
+                crate::refusal_texts::handover_account_unknown(format!("{to:.64}")),
+            ));
         }
         // An identity provider's roles are not with the account, which then has no grants.
         let grants = state.access().account(&to).map_or(&[][..], |account| &account.grants);
         let mut roles = grants.iter().filter_map(|grant| state.access().roles().get(&grant.role));
         if !grants.is_empty() && !roles.any(|role| role.rights.has(access::Right::WorkOnCases)) {
-            let why = format!("{to} may not work on cases, and so could not accept");
-            return Err(Status::invalid_argument(why));
+            let why = crate::refusal_texts::handover_without_right(&to);
+            return Err(status(Code::InvalidArgument, why));
         }
         let alerts = &state.cases().alerts;
         let is_seen = |id: &str| alerts.get(id).is_some_and(|it| caller.sees_region(&it.region));
         if let Some(id) = cases.iter().find(|id| !is_seen(id)) {
-            return Err(Status::not_found(format!("no alert \"{id:.64}\" in {}", caller.area)));
+            let why = alert_not_in_area(format!("{id:.64}"), caller.area.to_string());
+            return Err(status(Code::NotFound, why));
         }
     }
     let offer = cases::Handover {

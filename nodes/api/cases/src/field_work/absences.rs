@@ -7,7 +7,7 @@ use handlers::{paging, sent};
 use proto::hearth::{AbsenceList, EndAbsenceRequest, ListAbsencesRequest, RecordAbsenceRequest};
 use registers::{Absence, AbsenceStep};
 use state::DeskStep;
-use tonic::Status;
+use tonic::{Code, Status};
 
 pub(super) async fn record(
     api: &Api,
@@ -20,7 +20,10 @@ pub(super) async fn record(
         // This node's log time, so that the absence is in force when the call returns.
         from_us: from_us.unwrap_or_else(|| api.replica.machine().read().clock_us()),
         until_us,
-        reason: code.map_err(Status::invalid_argument)?.unwrap_or("other").to_owned(),
+        reason: code
+            .map_err(|said| proto::status(Code::InvalidArgument, said))?
+            .unwrap_or("other")
+            .to_owned(),
     };
     commit(api, "record_absence", (resident_key, &actor), step).await
 }
@@ -52,7 +55,7 @@ pub(super) fn list(api: &Api, request: &ListAbsencesRequest) -> Result<AbsenceLi
     } else {
         check_sees(&state, resident)?;
         if !state.rows().has("resident", resident.as_bytes()) {
-            return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
+            return Err(proto::status(Code::NotFound, schema::text::shared::no_resident(resident)));
         }
         homes.absences_of(resident)
     };

@@ -18,8 +18,8 @@ const BEHIND_US_MAX: i64 = 90 * DAY_US;
 const AHEAD_US_MAX: i64 = 5 * MINUTE_US;
 const FINDING_BYTES_MAX: usize = 500;
 
-fn invalid(why: impl std::fmt::Display) -> Status {
-    Status::invalid_argument(format!("{why}"))
+fn invalid(why: impl Into<schema::Text>) -> Status {
+    proto::status(tonic::Code::InvalidArgument, why)
 }
 
 struct Record {
@@ -36,7 +36,7 @@ impl Record {
     ) -> Result<Self, Status> {
         let now_us = now(api);
         if !(now_us - BEHIND_US_MAX..=now_us + AHEAD_US_MAX).contains(&happened_us) {
-            return Err(invalid("happened_us must lie within the last 90 days: check the clock"));
+            return Err(invalid(crate::refusal_texts::time_out_of_range(BEHIND_US_MAX / DAY_US)));
         }
         let table = civil::table(table).ok_or_else(|| Status::internal("no such register"))?;
         let mut row = vec![Cell::Text(format!("{SOURCE}:{id}"))];
@@ -55,7 +55,7 @@ impl Record {
     }
 
     async fn commit(self, api: &Api, resident: &str, note: String) -> Result<FieldReceipt, Status> {
-        let row = encode_row(&self.row).map_err(invalid)?;
+        let row = encode_row(&self.row).map_err(|it| invalid(it.to_string()))?;
         let step = if note.is_empty() {
             DeskStep::AddRecord {
                 table: self.table.name.to_owned(),

@@ -69,7 +69,8 @@ fn reasons(
     // A task that the daily review opened has no stored reasons.
     let mut found = task.reasons.clone();
     if found.is_empty() && task.is_open() {
-        let vector = models.read_row(state, &model, (&task.entity, &[])).ok()?.vector;
+        let vector =
+            models.read_row(state, &model, &task.entity, serving::Given::default()).ok()?.vector;
         found = serving::reasons(&model, (Batch::of_vector(&vector), &vector.statuses));
     }
     found.retain(|(name, _, effect)| {

@@ -66,7 +66,7 @@ fn check_owner(state: &State, is_owner: impl Fn(&str) -> bool) -> Result<(), Sta
 }
 
 async fn get(api: &PeopleApi, id: &str) -> Result<api::Task, Status> {
-    let unknown = || Status::not_found("there is no such task");
+    let unknown = || proto::status(tonic::Code::NotFound, cases::refusal_texts::task_not_found());
     let task = {
         let state = api.replica.machine().read();
         let task = state::tasks::get(&state, id).filter(|it| is_visible(&state, it));

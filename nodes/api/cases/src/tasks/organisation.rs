@@ -30,7 +30,10 @@ pub(super) fn service(state: &State, id: &str) -> RatedService {
 pub(super) fn page(state: &State, id: &str) -> Result<OrganisationPage, Status> {
     let services = state::tasks::newest_services(state, id, SERVICE_DAYS);
     if services.is_empty() && !state.rows().has("organisation", id.as_bytes()) {
-        return Err(Status::not_found("there is no such organisation"));
+        return Err(proto::status(
+            tonic::Code::NotFound,
+            crate::refusal_texts::organisation_not_found(),
+        ));
     }
     let reports =
         state.rows().with_first_key(handlers::stored_rows::table("org_month")?, id, usize::MAX);

@@ -1,5 +1,6 @@
 //! The few questions that would change a resident's fall risk most, and their answers.
 
+use crate::refusal_texts;
 use authorization::caller::{check_does_casework, check_sees, current};
 use authorization::residents::nobody;
 use cases::tasks::{Outcome, TaskAction, TaskStep};
@@ -12,7 +13,7 @@ use scores::Purpose;
 use serving::Batch;
 use state::{DeskStep, State};
 use std::sync::Arc;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const ASKED_MAX: usize = 4;
 
@@ -50,7 +51,7 @@ fn check(state: &State, resident: &str) -> Result<(), Status> {
 fn evaluate(api: &PeopleApi, state: &State, resident: &str) -> Option<RiskQuestions> {
     let models = &api.serving.models;
     let model = models.resolve(state, state.scoring().assigned(Purpose::FallRisk), "").ok()?;
-    let vector = models.read_row(state, &model, (resident, &[])).ok()?.vector;
+    let vector = models.read_row(state, &model, resident, serving::Given::default()).ok()?.vector;
     let score_with = |answer: Option<(usize, f32)>| {
         let mut vector = vector.clone();
         if let Some((at, value)) = answer {
@@ -106,7 +107,7 @@ fn parse(id: &str, answer: u32) -> Result<(&'static str, Cell), Status> {
 fn check_answerer(state: &State, resident: &str) -> Result<(), Status> {
     check(state, resident)?;
     if !state.population().lives_here(resident) {
-        return Err(Status::failed_precondition("this person has died or moved away"));
+        return Err(proto::status(Code::FailedPrecondition, refusal_texts::answers_of_departed()));
     }
     let meeting = state
         .desk()

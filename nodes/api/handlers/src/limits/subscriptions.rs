@@ -1,5 +1,6 @@
 //! How many streams of one kind a node serves, shared so that no account keeps another out.
 
+use crate::limit_texts;
 use proto::ErrorCode;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -41,9 +42,7 @@ impl Subscriptions {
             return Err(ErrorCode::Overloaded.status(said));
         }
         if own >= self.account_max.min(self.total_max - total) {
-            return Err(ErrorCode::Overloaded.status(format!(
-                "this account has {own} subscriptions on this node, which is its share: close some, or use another node"
-            )));
+            return Err(ErrorCode::Overloaded.status(limit_texts::subscription_share_used(own)));
         }
         counts.insert(account.to_owned(), own + 1);
         Ok(Slot { account: account.to_owned(), counts: &self.counts })

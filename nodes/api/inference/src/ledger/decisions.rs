@@ -55,7 +55,7 @@ pub(crate) fn caller_of<T>(request: &tonic::Request<T>) -> String {
     }
 }
 
-pub(super) fn plain(what: &str, text: &str, most: usize) -> Result<(), Status> {
+pub(crate) fn plain(what: &str, text: &str, most: usize) -> Result<(), Status> {
     let is_plain = |each: char| !each.is_control() || each == '\n';
     if text.len() > most || !text.chars().all(is_plain) {
         return Err(Status::invalid_argument(format!(
@@ -121,8 +121,7 @@ pub(crate) async fn find(
     let none = || ErrorCode::DecisionNotFound.status(format!("no decision {id:?}"));
     let first = entries.first().cloned().ok_or_else(none)?;
     let view = &first.decision().ok_or_else(none)?.view;
-    let kind =
-        inference.replica.machine().read().scoring().views.named(view).map(|view| view.entity());
+    let kind = inference.replica.machine().read().scoring().views.entity_of(view);
     let about = [(kind.unwrap_or(schema::EntityKind::Resident), first.entity())];
     let seen = authorization::asked_about::asked_about(inference, ("decision", id), about).await;
     seen.map_err(
@@ -177,6 +176,8 @@ pub(super) fn observed_message(of: &ObservedRecord) -> ObservedOutcome {
         observed: of.observed,
         observed_us: of.observed_us,
         source: of.source.clone(),
+        request_id: of.request.as_ref().map_or_default(|it| it.id.clone()),
+        row_index: of.request.as_ref().map_or(0, |it| it.index),
         ..ObservedOutcome::default()
     }
 }

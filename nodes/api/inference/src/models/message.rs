@@ -68,6 +68,8 @@ pub(super) fn describe(
             .map_or_default(|it| it.to_string()),
         shadow: (!known.compared.is_empty()).then(|| shadow(&known.compared)),
         backfill: crate::views::backfill::of_model(&state, name, version),
+        tags: known.tags.clone().into_iter().collect(),
+        aliases: aliases(&state, name, version),
         ..ModelVersion::default()
     };
     if known.status == models::Status::Active {
@@ -82,6 +84,11 @@ pub(super) fn describe(
         message.history = history(&state, name);
     }
     Some(message)
+}
+
+fn aliases(state: &State, name: &str, version: &str) -> Vec<String> {
+    let own = state.scoring().registry.aliases(name).filter(|(_, named)| *named == version);
+    own.map(|(alias, _)| alias.to_owned()).collect()
 }
 
 /// What only the active version has: the purposes that it feeds, and the version before it.

@@ -23,6 +23,7 @@ pub(super) async fn by_band(
     api: &Api,
     GetOutcomesRequest { name, version }: GetOutcomesRequest,
 ) -> Result<ModelOutcomes, Status> {
+    let version = super::labels::resolve_alias(api, &name, &version);
     if api.replica.machine().read().scoring().model(&name, &version).is_none() {
         return Err(Status::not_found(format!("no model {name:.64} of version \"{version:.64}\"")));
     }

@@ -1,28 +1,27 @@
 //! Model packages in, and from one state of the registry to the next.
 
+use super::labels::{self, resolve_alias};
 use super::message::{Detail, describe};
-use super::upload::{Upload, receive};
+use super::texts;
+use super::upload::{Packed, Upload, check_card, check_space, pack, receive};
 use crate::Inference;
 use crate::errors::{check_exists, from_push, from_serving};
-use crate::views::{backfill, exact_rows::push_command};
+use crate::views::{activation, backfill};
 use authorization::caller::acting;
 use authorization::protection::{Consent, Reviewed};
 use authorization::reading::reach;
 use authorization::status::from_raft;
-use bytes::Bytes;
-use models::{CARD, Outcome, Package, Status as Stage};
+use models::{Outcome, Package, Status as Stage};
 use proto::ErrorCode;
 use proto::hearth::models_server::Models;
 use proto::hearth::{
     BacktestRequest, ChangeModelRequest, GetOutcomesRequest, ListModelsRequest, ListModelsResponse,
-    ModelOutcomes, ModelVersion, PushRequest, Uncovered,
+    ModelOutcomes, ModelVersion, PushRequest, SetModelAliasRequest, SetModelTagsRequest, Uncovered,
 };
 use raft::ReadLevel;
 use scores::{ModelAction, ModelPush, ModelRecord, ModelStep, Purpose};
 use serving::{ServingError, push_check};
-use sha2::{Digest as _, Sha256};
 use state::Command;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tonic::{Request, Response, Status, Streaming};
@@ -51,11 +50,12 @@ impl Models for ModelsService {
         &self,
         request: Request<Streaming<PushRequest>>,
     ) -> Result<Response<ModelVersion>, Status> {
-        let Upload { package, author, is_loose } = receive(request.into_inner()).await?;
+        let Upload { package, author, tags, is_loose } = receive(request.into_inner()).await?;
         let lacks = package.lacks().into_iter().filter(|_| is_loose);
-        let notes: Vec<String> = lacks.map(|it| format!("the package has no {it}")).collect();
+        let notes: Vec<String> = lacks.map(|it| texts::package_lacks(it).encode()).collect();
         let mut pushed = register(&self.inference, package, acting(&author)).await?;
         pushed.notes.extend(notes);
+        labels::tag_pushed(&self.inference, &mut pushed, tags, author).await;
         Ok(Response::new(pushed))
     }
 
@@ -66,6 +66,21 @@ impl Models for ModelsService {
         super::outcomes::by_band(&self.inference, request.into_inner()).await.map(Response::new)
     }
 
+    async fn set_tags(
+        &self,
+        request: Request<SetModelTagsRequest>,
+    ) -> Result<Response<ModelVersion>, Status> {
+        labels::set_tags(&self.inference, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn set_alias(
+        &self,
+        request: Request<SetModelAliasRequest>,
+    ) -> Result<Response<ModelVersion>, Status> {
+        let deadline = authorization::deadline::of(request.metadata());
+        labels::set_alias(&self.inference, request.into_inner(), deadline).await.map(Response::new)
+    }
+
     type BacktestStream = super::backtest::Updates;
 
     async fn backtest(
@@ -73,7 +88,9 @@ impl Models for ModelsService {
         request: Request<BacktestRequest>,
     ) -> Result<Response<Self::BacktestStream>, Status> {
         reach(&self.inference.replica, request.metadata(), ReadLevel::Linearizable).await?;
-        super::backtest::start(&self.inference, request.into_inner()).await.map(Response::new)
+        let mut request = request.into_inner();
+        request.version = resolve_alias(&self.inference, &request.name, &request.version);
+        super::backtest::start(&self.inference, request).await.map(Response::new)
     }
 
     async fn list(
@@ -82,6 +99,7 @@ impl Models for ModelsService {
     ) -> Result<Response<ListModelsResponse>, Status> {
         reach(&self.inference.replica, request.metadata(), ReadLevel::Linearizable).await?;
         let ListModelsRequest { name, detail, version } = request.into_inner();
+        let version = resolve_alias(&self.inference, &name, &version);
         let records: Vec<(String, String)> = {
             let state = self.inference.replica.machine().read();
             let named = state.scoring().models.values().filter(|record| {
@@ -106,7 +124,12 @@ impl Models for ModelsService {
         request: Request<ChangeModelRequest>,
     ) -> Result<Response<ModelVersion>, Status> {
         let deadline = authorization::deadline::of(request.metadata());
-        let request = request.into_inner();
+        let mut request = request.into_inner();
+        // A follower may not have applied the push, or the step before this one.
+        let current =
+            replica::reading::reach_by(&self.inference.replica, ReadLevel::Linearizable, deadline);
+        current.await.map_err(|error| from_raft(&error))?;
+        request.version = resolve_alias(&self.inference, &request.name, &request.version);
         let (name, version) = (request.name.clone(), request.version.clone());
         let uncovered = match ModelAction::parse(&request.action) {
             Some(action) => step(&self.inference, request, action, deadline).await?,
@@ -149,13 +172,6 @@ fn detector_of(alert: &models::Alert) -> Option<scores::Detector> {
     })
 }
 
-fn command_for(push: ModelPush) -> Command {
-    match push.record.detector.clone() {
-        Some(detector) => Command::PushDetector(Box::new(push), detector),
-        None => Command::PushModel(Box::new(push)),
-    }
-}
-
 /// Validates a package, makes it durable on a quorum, names it in the registry and waits for the word
 /// of the nodes.
 pub(crate) async fn register(
@@ -170,18 +186,17 @@ pub(crate) async fn register(
     }
     let package = push_check::with_typed_view(&inference.serving, package)
         .map_err(|error| from_push(&error))?;
-    let manifest = package.manifest();
     let push_check::BoundView { new_text: new_view, view } =
         push_check::bind_view(&inference.serving, &package).map_err(|error| from_push(&error))?;
     check_card(inference, &package)?;
+    let Packed { package, bytes, blob, digests } = pack(package).await?;
+    let manifest = package.manifest();
     let (name, version) = (manifest.name.clone(), manifest.version.clone());
     let gates = manifest.gates;
-    let bytes = Bytes::from(package.to_bytes());
-    let blob: [u8; 32] = Sha256::digest(&bytes).into();
     let record = ModelRecord {
         name: name.clone(),
         version: version.clone(),
-        digests: package.digests(),
+        digests,
         blob,
         size_bytes: bytes.len() as u64,
         format: match manifest.format {
@@ -195,7 +210,7 @@ pub(crate) async fn register(
         author,
         detector: manifest.alert.as_ref().and_then(detector_of),
     };
-    if record.detector.is_some() {
+    if record.detector.is_some() || manifest.gives_vector() || manifest.log.is_some() {
         inference.replica.until_upgraded().await.map_err(|error| from_raft(&error))?;
     }
     check_space(inference, &record)?;
@@ -218,11 +233,9 @@ pub(crate) async fn register(
     let meaning = Box::pin(push_check::of_meaning(&inference.serving, package, footprint)).await;
     meaning.map_err(|error| from_push(&error))?;
     inference.replica.raft().put_blob(bytes).await.map_err(|error| from_raft(&error))?;
-    if let Some(text) = new_view {
-        // The model is bound to it when it is pushed.
-        propose(inference, &push_command(inference, text, record.author.clone()).await?).await?;
-    }
-    propose(inference, &command_for(ModelPush { record: record.clone(), gates })).await?;
+    let pinned_view = activation::push_packaged(inference, view, new_view, &record.author).await?;
+    let push = Box::new(ModelPush { record: record.clone(), gates, pinned_view });
+    propose(inference, &Command::PushModel(push)).await?;
     validated(inference, &name, &version, None).await?;
     let pushed = describe(inference, &name, &version, Detail::Line)
         .ok_or_else(|| Status::unavailable("registered; this node is still catching up"))?;
@@ -245,47 +258,6 @@ async fn estimate_view(
     };
     let estimate = crate::views::budget::check(inference, &view).await?;
     Ok(estimate.is_large.then_some(estimate.text))
-}
-
-fn check_card(inference: &Inference, package: &Package) -> Result<(), Status> {
-    let lacks = package.lacks();
-    if inference.serving.settings.models.require_card && !lacks.is_empty() {
-        return Err(Status::invalid_argument(format!(
-            "the package has no {}: say what the model is for and what it is not for ({CARD} beside manifest.toml)",
-            lacks.join(" and no ")
-        )));
-    }
-    Ok(())
-}
-
-/// Packages stay for as long as decisions may be replayed, so that they have to fit.
-fn check_space(inference: &Inference, record: &ModelRecord) -> Result<(), Status> {
-    let most = inference.serving.settings.models.packages_mib << 20;
-    let mut packages: BTreeMap<_, u64> = BTreeMap::new();
-    packages.extend(
-        inference
-            .replica
-            .machine()
-            .read()
-            .scoring()
-            .models
-            .values()
-            .map(|known| (known.blob, known.size_bytes)),
-    );
-    if packages.contains_key(&record.blob) {
-        return Ok(());
-    }
-    let held: u64 = packages.values().sum();
-    if held + record.size_bytes > most {
-        return Err(ErrorCode::StorageFull.status(format!(
-            "the packages of all models take {} MiB, this one would take {} more, and models.packages_mib is {}: they stay, because \
-             decisions are replayed by them; where the disks have room, raise it on every node",
-            held >> 20,
-            record.size_bytes.div_ceil(1 << 20),
-            most >> 20
-        )));
-    }
-    Ok(())
 }
 
 /// Waits until the nodes have validated a version. False if the time ends first.
@@ -336,10 +308,11 @@ pub(crate) async fn change(
         actor: actor.to_owned(),
         ..ChangeModelRequest::default()
     };
+    authorization::reading::catch_up(&inference.replica).await?;
     step(inference, request, action, None).await
 }
 
-fn checked_actor(actor: &str, reason: &str) -> Result<String, Status> {
+pub(crate) fn checked_actor(actor: &str, reason: &str) -> Result<String, Status> {
     let actor = acting(actor);
     if actor.is_empty() || actor.len() > NAME_BYTES_MAX {
         return Err(Status::invalid_argument(format!(
@@ -374,9 +347,6 @@ async fn step(
 ) -> Result<Vec<Uncovered>, Status> {
     let ChangeModelRequest { name, version, actor, mut reason, share, force, .. } = request;
     let actor = checked_actor(&actor, &reason)?;
-    // A follower may not have applied the push, or the step before this one.
-    let current = replica::reading::reach_by(&inference.replica, ReadLevel::Linearizable, deadline);
-    current.await.map_err(|error| from_raft(&error))?;
     if !name.is_empty() {
         check_exists(inference, &name, &version)?;
     }
@@ -401,6 +371,9 @@ async fn step(
             }
             None => {}
         }
+    }
+    if matches!(action, ModelAction::Shadow | ModelAction::Canary) && share > 0 {
+        super::shadow::check_comparable(inference, &name, &version)?;
     }
     if action == ModelAction::Activate || share > 0 {
         backfill::before_serving(inference, (&name, &version), force, deadline).await?;
@@ -433,8 +406,7 @@ async fn step(
 /// Skill and the gates of what was watched are checked here, by this node's figures; those of the shadow in the log.
 async fn check_promotion(inference: &Inference, name: &str, version: &str) -> Result<(), Status> {
     let refuse = |cause: &str, advice: &str| {
-        ErrorCode::ModelStepRefused
-            .status(format!("{cause}; {advice}, or use --force with a --reason"))
+        ErrorCode::ModelStepRefused.status(scores::messages::model_gate_closed(cause, advice))
     };
     let skill = serving::watch::check_skill(&inference.serving, name, version).await;
     skill.map_err(|cause| refuse(&cause, "train it on better data"))?;
@@ -461,7 +433,7 @@ fn is_promotion(
 }
 
 /// Proposes, and waits until this node shows what was changed.
-async fn propose(inference: &Inference, command: &Command) -> Result<(), Status> {
+pub(crate) async fn propose(inference: &Inference, command: &Command) -> Result<(), Status> {
     let (index, _) = authorization::write_scope::commit(&inference.replica, command).await?;
     let waited =
         inference.replica.raft().wait_applied(index, authorization::reading::APPLY_WITHIN).await;

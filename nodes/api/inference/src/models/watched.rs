@@ -100,6 +100,7 @@ pub async fn message(inference: &Inference, asked: &WatchRequest) -> Result<Mode
                 state.scoring().registry.active(&asked.model).map(|active| active.version.clone())
             }
             named => {
+                let named = state.scoring().registry.resolve_alias(&asked.model, named);
                 state.scoring().model(&asked.model, named).map(|record| record.version.clone())
             }
         };

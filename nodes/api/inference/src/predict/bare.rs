@@ -59,7 +59,8 @@ fn match_names(
 impl Mapping {
     pub(super) fn new(loaded: &Loaded, columns: &[String]) -> Result<Self, String> {
         let (model, name) = (loaded.model(), loaded.name());
-        let has_output = model.outputs().iter().any(|output| output.name == SCORE);
+        let has_output = loaded.manifest().gives_vector()
+            || model.outputs().iter().any(|output| output.name == SCORE);
         if !has_output && !model.has_score() {
             return Err(format!(
                 "model {name} has no single score: name output and class in its manifest"

@@ -18,6 +18,8 @@ pub(super) struct Mapping {
     features: Vec<(usize, usize)>,
     /// The column of each request value.
     request: Vec<Option<usize>>,
+    /// The names of the keys of other entities, each with its column.
+    other_keys: Vec<(String, usize)>,
 }
 
 fn request_column(columns: &[String], name: &str) -> Option<usize> {
@@ -37,6 +39,7 @@ fn named_key(site: &Site, view: &FeatureView, columns: &[String]) -> Option<usiz
 fn is_input(view: &FeatureView, columns: &[String], at: usize) -> bool {
     view.definitions().iter().any(|it| position(columns, &it.name) == Some(at))
         || view.request().iter().any(|it| request_column(columns, &it.name) == Some(at))
+        || view.request_keys().iter().any(|name| request_column(columns, name) == Some(at))
 }
 
 impl Mapping {
@@ -62,7 +65,9 @@ impl Mapping {
         let definitions = view.definitions().iter().enumerate();
         let features = definitions.filter_map(|(at, it)| Some((at, position(columns, &it.name)?)));
         let features = features.filter(|(_, column)| !is_request(*column)).collect();
-        Ok(Self { view: Arc::clone(view), key, key_is_optional, features, request })
+        let other_key = |name: &str| Some((name.to_owned(), request_column(columns, name)?));
+        let other_keys = view.request_keys().into_iter().filter_map(other_key).collect();
+        Ok(Self { view: Arc::clone(view), key, key_is_optional, features, request, other_keys })
     }
 
     /// Whether a row can replace stored features of an entity.
@@ -74,6 +79,7 @@ impl Mapping {
     pub(super) fn used(&self) -> Vec<(usize, bool)> {
         let is_number = |at: usize| self.view.definitions()[at].value_type() == ValueType::Number;
         let features = self.features.iter().map(|(at, column)| (*column, is_number(*at)));
+        let features = features.chain(self.other_keys.iter().map(|it| (it.1, false)));
         features.chain(self.request.iter().flatten().map(|column| (*column, true))).collect()
     }
 
@@ -81,6 +87,11 @@ impl Mapping {
         Ok(Given {
             overrides: self.overrides(row).map_err(ServingError::Invalid)?,
             request: self.request_values(row).map_err(ServingError::Invalid)?,
+            keys: self
+                .other_keys
+                .iter()
+                .map(|(name, at)| (name.clone(), row[*at].clone()))
+                .collect(),
             is_key_optional: self.key_is_optional,
             captured: None,
         })

@@ -9,6 +9,7 @@ mod sql;
 use crate::Inference;
 use crate::errors::from_serving;
 use crate::protocol::message::contributions;
+use crate::request::RequestContext;
 use crate::scoring::{self, Call, Errors, Part, Route, SCORE, Table, Traffic};
 use authorization::asked_about;
 use authorization::enforcement::{mark_reported, require_column};
@@ -35,6 +36,9 @@ type Row = Vec<String>;
 /// A model, and how it reads the table that it is to score.
 struct Job {
     inference: Arc<Inference>,
+    request: RequestContext,
+    /// Where each row that is scored stands in the request.
+    row_indexes: Vec<usize>,
     routed: Routed,
     input: Input,
     traffic: Traffic,
@@ -62,6 +66,7 @@ impl Job {
     /// Unless `live` says so, a table with keys is live traffic, and one of values alone is not.
     fn new(
         inference: &Arc<Inference>,
+        request: RequestContext,
         routed: Routed,
         columns: &[String],
         live: Option<bool>,
@@ -78,7 +83,15 @@ impl Job {
         let input = input.map_err(Status::invalid_argument)?;
         let has_keys = matches!(&input, Input::View { stable, .. } if stable.key.is_some());
         let traffic = Traffic::live_if(live.unwrap_or(has_keys));
-        Ok(Self { inference: Arc::clone(inference), routed, input, traffic, explain: false })
+        Ok(Self {
+            inference: Arc::clone(inference),
+            request,
+            row_indexes: Vec::new(),
+            routed,
+            input,
+            traffic,
+            explain: false,
+        })
     }
 
     fn mappings(&self) -> impl Iterator<Item = &Mapping> {
@@ -96,7 +109,7 @@ impl Job {
 
     /// With `hidden`, the caller sees no entity at all, for that reason.
     async fn run(
-        self,
+        mut self,
         mut rows: Vec<Row>,
         hidden: Option<Status>,
     ) -> Result<Vec<Prediction>, Status> {
@@ -121,9 +134,12 @@ impl Job {
         } else {
             mark_reported();
         }
+        self.row_indexes = (0..rows.len()).filter(|at| refusals[*at].is_none()).collect();
         let allowed = rows.into_iter().zip(&refusals).filter(|(_, refusal)| refusal.is_none());
         let allowed: Arc<[Row]> = allowed.map(|(row, _)| row).collect();
+        let (inference, request) = (Arc::clone(&self.inference), self.request.clone());
         let scored = self.score_in_turns(allowed).await.map_err(|error| from_serving(&error))?;
+        request.until_logged(&inference).await?;
         let mut scored = scored.into_iter();
         let merged = refusals.into_iter().map(|refusal| match refusal {
             Some(status) => failed(&status),
@@ -139,21 +155,22 @@ impl Job {
         {
             let priority = Priority::Normal.max(stable.manifest().priority);
             let _permit = serving.admission.enter(priority, None).await?;
-            return self.score(&rows);
+            return self.score(&rows, &self.row_indexes);
         }
         let turn = if self.explain { EXPLAINED_PER_TURN } else { ROWS_PER_TURN };
         let (job, mut scored) = (Arc::new(self), Vec::with_capacity(rows.len()));
         for from in (0..rows.len()).step_by(turn) {
             let (job, rows) = (Arc::clone(&job), Arc::clone(&rows));
-            let work = move || job.score(&rows[from..rows.len().min(from + turn)]);
+            let to = rows.len().min(from + turn);
+            let work = move || job.score(&rows[from..to], &job.row_indexes[from..to]);
             scored.extend(serving.lane.run(Priority::Batch, None, work).await??);
         }
         Ok(scored)
     }
 
-    fn score(&self, rows: &[Row]) -> Result<Vec<Prediction>, ServingError> {
+    fn score(&self, rows: &[Row], row_indexes: &[usize]) -> Result<Vec<Prediction>, ServingError> {
         let (stable, canary) = match &self.input {
-            Input::Bare(mapping) => return self.score_bare(mapping, rows),
+            Input::Bare(mapping) => return self.score_bare(mapping, rows, row_indexes),
             Input::View { stable, canary } => (stable, canary),
         };
         let given = |routed: &Routed, loaded: &Loaded, places: &[usize]| {
@@ -165,18 +182,24 @@ impl Job {
         let keys: Option<Vec<&str>> =
             stable.key.map(|at| rows.iter().map(|row| row[at].trim()).collect());
         let table = Table { count: rows.len(), keys: keys.as_deref(), given: &given };
-        self.serve(scoring::Input::Table(table))
+        self.serve(scoring::Input::Table(table), row_indexes)
     }
 
     fn score_bare(
         &self,
         mapping: &bare::Mapping,
         rows: &[Row],
+        row_indexes: &[usize],
     ) -> Result<Vec<Prediction>, ServingError> {
-        let (stable, wanted) = (self.routed.stable(), [SCORE.to_owned()]);
+        let stable = self.routed.stable();
+        let wanted =
+            [if stable.manifest().gives_vector() { models::VECTOR } else { SCORE }.to_owned()];
         let run = |part: Range<usize>| {
-            let inputs = mapping.tensors(stable, &rows[part])?;
-            self.serve(scoring::Input::Tensors { inputs: &inputs, wanted: &wanted })
+            let inputs = mapping.tensors(stable, &rows[part.clone()])?;
+            self.serve(
+                scoring::Input::Tensors { inputs: &inputs, wanted: &wanted },
+                &row_indexes[part],
+            )
         };
         // Tensors go to one version, and beside a canary each row has its own.
         let step = if self.routed.is_split() { 1 } else { ROWS_PER_TURN };
@@ -189,9 +212,21 @@ impl Job {
         Ok(predictions)
     }
 
-    fn serve(&self, input: scoring::Input<'_>) -> Result<Vec<Prediction>, ServingError> {
+    fn serve(
+        &self,
+        input: scoring::Input<'_>,
+        row_indexes: &[usize],
+    ) -> Result<Vec<Prediction>, ServingError> {
         let (route, traffic) = (Route::Chosen(&self.routed), self.traffic);
-        let call = Call { route, input, traffic, errors: Errors::PerRow, moments: None };
+        let call = Call {
+            request: &self.request,
+            row_indexes,
+            route,
+            input,
+            traffic,
+            errors: Errors::PerRow,
+            moments: None,
+        };
         Ok(scoring::in_call_order(&scoring::serve(&self.inference, call)?, |part, at| {
             prediction(part, at, self.explain).unwrap_or_else(|error| {
                 let is_read =
@@ -210,7 +245,8 @@ fn failed(status: &Status) -> Prediction {
 
 fn prediction(part: &Part, at: usize, explain: bool) -> Result<Prediction, ServingError> {
     let (Part { loaded, rows, .. }, score) = (part, part.score(at)?);
-    if !score.is_finite() {
+    let vector = part.vectors.get(at).cloned().unwrap_or_default();
+    if vector.is_empty() && !score.is_finite() {
         return Err(ServingError::Failed(format!("the model gave {score}")));
     }
     let statuses = rows.row(at, &rows.features.statuses);
@@ -221,7 +257,8 @@ fn prediction(part: &Part, at: usize, explain: bool) -> Result<Prediction, Servi
     };
     let is_default = |at: &usize| loaded.rules().told(*at, statuses[*at].as_str()) == UNMEASURED;
     let mut prediction = Prediction {
-        score: Some(score),
+        score: vector.is_empty().then_some(score),
+        vector,
         band: grade.band.to_owned(),
         version: loaded.version().to_owned(),
         overridden: names(&mut part.overridden(at)),
@@ -244,7 +281,8 @@ fn prediction(part: &Part, at: usize, explain: bool) -> Result<Prediction, Servi
 /// `Scores.Predict`.
 pub(crate) async fn call(
     inference: &Arc<Inference>,
-    PredictRequest { model, columns, rows, explain, live }: PredictRequest,
+    PredictRequest { model, columns, rows, explain, live, .. }: PredictRequest,
+    context: &RequestContext,
 ) -> Result<PredictResponse, Status> {
     let limit = inference.limits.rows_per_request;
     if rows.len() > limit || rows.iter().any(|row| row.cells.len() != columns.len()) {
@@ -255,7 +293,10 @@ pub(crate) async fn call(
     if explain {
         require_column("an explanation", ("score", "reasons"))?;
     }
-    let job = Job { explain, ..Job::new(inference, route(inference, &model)?, &columns, live)? };
+    let job = Job {
+        explain,
+        ..Job::new(inference, context.clone(), route(inference, &model)?, &columns, live)?
+    };
     let key_column = job.key().map(|(_, at)| at as u32);
     let mut used = match &job.input {
         Input::View { .. } => job.mappings().flat_map(Mapping::used).collect(),
@@ -271,10 +312,12 @@ pub(crate) async fn call(
         .err()
         .filter(|_| overrides);
     Ok(PredictResponse {
+        gives_vector: job.routed.stable().manifest().gives_vector(),
         predictions: job.run(rows.into_iter().map(|row| row.cells).collect(), hidden).await?,
         key_column,
         number_columns: positions(true),
         text_columns: positions(false),
         rows_max: limit as u32,
+        request_id: context.id.clone(),
     })
 }

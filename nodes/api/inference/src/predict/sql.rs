@@ -2,6 +2,7 @@
 
 use super::{Job, Row, route};
 use crate::Inference;
+use crate::request::RequestContext;
 use access::{Caller, Right};
 use authorization::caller::{current, within};
 use schema::dictionary::class;
@@ -33,14 +34,21 @@ pub fn predictor(
     } else {
         Right::Score
     };
-    caller.may(right).map_err(|why| Error::Denied(format!("predict: {why}")))?;
+    caller.may(right).map_err(|why| {
+        Error::denied(schema::Text::join(["predict".into(), schema::Text::from(why)], ": "))
+    })?;
     let (routed, runtime) = (route(inference, model)?, Handle::current());
     Ok(Box::new(SqlModel { inference: Arc::clone(inference), routed, live, caller, runtime }))
 }
 
 impl Predictor for SqlModel {
+    fn gives_vector(&self) -> bool {
+        self.routed.stable().manifest().gives_vector()
+    }
+
     fn predict(&self, columns: &[String], rows: Vec<Row>) -> Result<Vec<Prediction>, Error> {
-        let job = Job::new(&self.inference, self.routed.clone(), columns, self.live)?;
+        let request = RequestContext::new(&self.inference, "");
+        let job = Job::new(&self.inference, request, self.routed.clone(), columns, self.live)?;
         let hidden = (self.caller.class < class("score", "score")).then(|| {
             let name = &self.caller.name;
             tonic::Status::permission_denied(format!(
@@ -50,6 +58,7 @@ impl Predictor for SqlModel {
         let run = within(Arc::clone(&self.caller), job.run(rows, hidden));
         let predictions = self.runtime.block_on(run)?.into_iter().map(|it| Prediction {
             score: it.score,
+            vector: it.vector,
             band: it.band,
             version: it.version,
             overridden: it.overridden,

@@ -42,6 +42,9 @@ fn tensors(loaded: &Loaded) -> (Vec<TensorSpec>, Vec<TensorSpec>) {
     if is_free(&inputs, ENTITY) {
         inputs.push(TensorSpec::new(ENTITY, Datatype::Bytes, [-1, 1]));
     }
+    for name in view.request_keys() {
+        inputs.push(TensorSpec::new(name, Datatype::Bytes, [-1, 1]));
+    }
     for value in view.request() {
         let prefix = if is_free(&inputs, &value.name) { "" } else { "request." };
         let name = format!("{prefix}{}", value.name);
@@ -56,6 +59,9 @@ fn value_tensors(loaded: &Loaded) -> (Vec<TensorSpec>, Vec<TensorSpec>) {
     let score = TensorSpec::new("score", Datatype::Fp32, [-1, 1]);
     if loaded.takes_features() {
         let features = TensorSpec::new(FEATURES, Datatype::Fp32, [-1, model.features() as i64]);
+        if loaded.manifest().gives_vector() {
+            return (vec![features], model.outputs().to_vec());
+        }
         return (vec![features], vec![score, TensorSpec::new("band", Datatype::Bytes, [-1, 1])]);
     }
     let mut outputs = model.outputs().to_vec();

@@ -6,6 +6,7 @@ use super::trace::Traced;
 use super::{Surface, classification, parameters, sent, tensors, told, versions};
 use crate::Inference;
 use crate::errors::from_serving;
+use crate::request::RequestContext;
 use crate::scoring::{Part, SCORE, Traffic, is_short};
 use models::{Data, Priority, Tensor};
 use proto::inference::infer_parameter::ParameterChoice;
@@ -21,6 +22,7 @@ pub(super) async fn run(
     inference: &Arc<Inference>,
     surface: &Arc<Surface>,
     request: ModelInferRequest,
+    context: &RequestContext,
     deadline: Option<Instant>,
 ) -> Result<ModelInferResponse, Status> {
     let mut moments = Moments::begin();
@@ -46,12 +48,12 @@ pub(super) async fn run(
         || request.outputs.iter().any(|output| is_explanation(&output.name));
     if is_short(loaded, rows, explains) {
         moments.admitted = Instant::now();
-        return perform(inference, surface, &routed, &request, moments);
+        return perform(inference, surface, &routed, &request, context, moments);
     }
-    let (own, surface) = (Arc::clone(inference), Arc::clone(surface));
+    let (own, surface, context) = (Arc::clone(inference), Arc::clone(surface), context.clone());
     let work = move || {
         moments.admitted = Instant::now();
-        perform(&own, &surface, &routed, &request, moments)
+        perform(&own, &surface, &routed, &request, &context, moments)
     };
     if priority == Priority::Safety {
         // At once, on a thread that gives way to nobody.
@@ -71,12 +73,13 @@ fn perform(
     surface: &Surface,
     routed: &Routed,
     request: &ModelInferRequest,
+    context: &RequestContext,
     mut moments: Moments,
 ) -> Result<ModelInferResponse, Status> {
     let trace = surface.tracer.begin(routed.stable().name());
     let stable = Arc::clone(routed.stable());
     let mut traced = Left { inputs: Vec::new(), outputs: Vec::new(), loaded: stable };
-    let outcome = respond(inference, surface, routed, request, &mut moments, &mut traced);
+    let outcome = respond(inference, surface, routed, request, context, &mut moments, &mut traced);
     let Left { inputs, outputs, loaded } = &traced;
     let rows = outcome.as_ref().map_or(0, |(_, rows)| *rows);
     loaded.runs.count_call(&moments, rows as u64, outcome.is_ok());
@@ -109,6 +112,7 @@ fn respond(
     surface: &Surface,
     routed: &Routed,
     request: &ModelInferRequest,
+    context: &RequestContext,
     moments: &mut Moments,
     left: &mut Left,
 ) -> Result<(ModelInferResponse, usize), Status> {
@@ -117,7 +121,7 @@ fn respond(
     let asked = parameters::asked(request, &surface.regions)?;
     let wanted: Vec<String> = asked.iter().map(|output| output.name.clone()).collect();
     left.inputs = inputs;
-    let answer = answer(inference, routed, request, &wanted, moments, left);
+    let answer = answer(inference, routed, request, context, &wanted, moments, left);
     let answer = answer.map_err(|error| from_serving(&error))?;
     let loaded = &left.loaded;
     if let Some(timeout) = timeout.filter(|timeout| moments.begun.elapsed() > *timeout) {
@@ -127,7 +131,7 @@ fn respond(
     let mut response = ModelInferResponse {
         model_name: loaded.name().to_owned(),
         model_version: loaded.version().to_owned(),
-        id: request.id.clone(),
+        id: context.id.clone(),
         ..ModelInferResponse::default()
     };
     response.parameters = answer.parameters;
@@ -175,6 +179,7 @@ fn answer(
     inference: &Inference,
     routed: &Routed,
     request: &ModelInferRequest,
+    context: &RequestContext,
     wanted: &[String],
     moments: &mut Moments,
     left: &mut Left,
@@ -186,7 +191,8 @@ fn answer(
         )));
     }
     let traffic = Traffic::live_if(is_set(request, "watch") != Some(false));
-    let (parts, keys) = sent::ask(inference, routed, &left.inputs, wanted, traffic, Some(moments))?;
+    let (parts, keys) =
+        sent::ask(inference, context, routed, &left.inputs, wanted, traffic, Some(moments))?;
     let explain = is_set(request, "explain") == Some(true);
     let (mut answers, mut places) = (Vec::new(), Vec::new());
     for mut part in parts {
@@ -220,7 +226,9 @@ fn of_features(
     let Part { loaded, rows, scores, .. } = part;
     let count = part.places.len();
     let unscored: Vec<usize> = rows.refused.keys().copied().collect();
-    let mut tensors = if wanted == [SCORE] && !explain {
+    let mut tensors = if let Some(length) = loaded.vector_length() {
+        vec![vector_tensor(part, length)?]
+    } else if wanted == [SCORE] && !explain {
         vec![Tensor::new(SCORE, [count as i64, 1], Data::Fp32(scores.clone()))?]
     } else {
         told::graded(loaded, &rows.features, scores.clone(), wanted)?
@@ -229,7 +237,9 @@ fn of_features(
         tensors.extend(explained(loaded, part.batch(), &unscored)?);
     }
     let has_own = |name: &String| loaded.model().outputs().iter().any(|spec| spec.name == *name);
-    let is_own = |name: &&String| *name != SCORE && !is_explanation(name) && has_own(name);
+    let is_made =
+        |name: &String| *name == SCORE || is_explanation(name) || loaded.manifest().gives_vector();
+    let is_own = |name: &&String| !is_made(name) && has_own(name);
     let own: Vec<String> = wanted.iter().filter(is_own).cloned().collect();
     if !own.is_empty() {
         if !unscored.is_empty() {
@@ -251,6 +261,16 @@ fn of_features(
     let wanted = if wanted.is_empty() && explain { &missing[..] } else { wanted };
     tensors.extend(told::by_row(rows, &loaded.manifest().features, count, wanted)?);
     Ok(Answer { tensors, rows: count, parameters })
+}
+
+/// A row that has no vector is NaN.
+fn vector_tensor(part: &Part, length: usize) -> Result<Tensor, ServingError> {
+    let (count, mut values) = (part.places.len(), Vec::new());
+    for at in 0..count {
+        values.extend(part.vectors.get(at).into_iter().flatten());
+        values.resize((at + 1) * length, f32::NAN);
+    }
+    Ok(Tensor::new(models::VECTOR, [count as i64, length as i64], Data::Fp32(values))?)
 }
 
 /// The outputs of the model's own file.

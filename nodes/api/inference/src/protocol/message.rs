@@ -42,6 +42,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
         version: loaded.version().to_owned(),
         model_sha256: loaded.sha256().to_vec(),
         score: scored.score,
+        vector: scored.vector.clone(),
         band: scored.band.clone(),
         coverage: scored.coverage,
         contributions: contributions(scored, loaded),
@@ -57,6 +58,7 @@ pub(crate) fn message(scored: &Scored, loaded: &Loaded) -> ScoreResponse {
         decision_id: String::new(),
         error: String::new(),
         error_code: String::new(),
+        request_id: String::new(),
         hidden: Vec::new(),
     }
 }

@@ -23,11 +23,13 @@ mod versions;
 
 use crate::Inference;
 use crate::ledger::decisions::caller_of;
+use crate::request::RequestContext;
 use authorization::caller::{current, within};
 use authorization::deadline;
 use authorization::reading::reach;
 use authorization::status::over_limit;
 use futures::stream::{BoxStream, StreamExt as _};
+use http::HeaderMap;
 use proto::inference::grpc_inference_service_server::GrpcInferenceService;
 use proto::inference::infer_parameter::ParameterChoice;
 #[allow(clippy::wildcard_imports, reason = "every message of the protocol")]
@@ -57,6 +59,8 @@ const EXTENSIONS: [&str; 11] = [
 ];
 /// With `true`, a wrong request ends its stream with a status, as other gRPC services do.
 const GRPC_ERROR: &str = "triton_grpc_error";
+const MODEL_INFER: &str = "inference.GRPCInferenceService/ModelInfer";
+const MODEL_STREAM_INFER: &str = "inference.GRPCInferenceService/ModelStreamInfer";
 
 #[derive(Clone, Debug)]
 pub struct InferenceService {
@@ -76,6 +80,21 @@ impl InferenceService {
         let tracer = Tracer::new(&inference.replica.settings().node.dir);
         let surface = Arc::new(Surface { regions: Regions::default(), tracer });
         Self { inference, surface }
+    }
+
+    /// Triton's trace settings choose requests in addition to those that are traced anyway.
+    fn context(
+        &self,
+        method: &'static str,
+        headers: &HeaderMap,
+        request: &ModelInferRequest,
+    ) -> RequestContext {
+        let context = RequestContext::new(&self.inference, &request.id);
+        if self.surface.tracer.wants_span(&request.model_name) {
+            context.always_traced(&self.inference, method, headers)
+        } else {
+            context.traced(&self.inference, method, headers)
+        }
     }
 }
 
@@ -173,11 +192,14 @@ impl GrpcInferenceService for InferenceService {
         &self,
         request: Request<ModelInferRequest>,
     ) -> Result<Response<ModelInferResponse>, Status> {
-        reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
+        let context = self.context(MODEL_INFER, request.metadata().as_ref(), request.get_ref());
+        let reached = reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await;
+        reached.inspect_err(|status| context.fail(status))?;
         let deadline = deadline::of(request.metadata());
         let caller = record::is_asked(request.get_ref()).then(|| caller_of(&request));
         let of = (&self.inference, &self.surface);
-        let answer = answer(of, request.into_inner(), deadline, caller).await;
+        let answer = answer(of, request.into_inner(), &context, deadline, caller).await;
+        let answer = answer.inspect_err(|status| context.fail(status));
         self.inference.replica.metrics().inferred(answer.is_ok());
         answer.map(Response::new)
     }
@@ -190,18 +212,20 @@ impl GrpcInferenceService for InferenceService {
     ) -> Result<Response<Self::ModelStreamInferStream>, Status> {
         reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
         let ends = request.metadata().get(GRPC_ERROR).is_some_and(|value| value == "true");
-        let (inference, surface) = (Arc::clone(&self.inference), Arc::clone(&self.surface));
+        let shared = Arc::new((self.clone(), request.metadata().clone()));
         let (caller, who) = (caller_of(&request), current());
         // The call's deadline is the stream's: each of its requests has its own `timeout`.
         let answers = request.into_inner().then(move |message| {
-            let (inference, surface) = (Arc::clone(&inference), Arc::clone(&surface));
-            let caller = caller.clone();
+            let (shared, caller) = (Arc::clone(&shared), caller.clone());
             // Answers are made after the call itself has returned, and with it who calls.
             within(Arc::clone(&who), async move {
                 let message = message.map_err(over_limit)?;
+                let (this @ Self { inference, surface }, headers) = &*shared;
+                let context = this.context(MODEL_STREAM_INFER, headers.as_ref(), &message);
                 let id = message.id.clone();
                 let caller = record::is_asked(&message).then_some(caller);
-                let answer = answer((&inference, &surface), message, None, caller).await;
+                let answer = answer((inference, surface), message, &context, None, caller).await;
+                let answer = answer.inspect_err(|status| context.fail(status));
                 inference.replica.metrics().inferred(answer.is_ok());
                 if answer.as_ref().is_err_and(|it| it.code() == tonic::Code::PermissionDenied) {
                     inference.audit.add_refusal(
@@ -308,7 +332,7 @@ impl GrpcInferenceService for InferenceService {
         if !request.model_name.is_empty() {
             describe::known(&self.inference, &request.model_name)?;
         }
-        self.surface.tracer.set(request).map(Response::new)
+        self.surface.tracer.set(request, self.inference.traces.is_on()).map(Response::new)
     }
 
     async fn log_settings(
@@ -325,6 +349,7 @@ impl GrpcInferenceService for InferenceService {
 async fn answer(
     (inference, surface): (&Arc<Inference>, &Arc<Surface>),
     request: ModelInferRequest,
+    context: &RequestContext,
     deadline: Option<Instant>,
     recorded_for: Option<String>,
 ) -> Result<ModelInferResponse, Status> {
@@ -335,10 +360,11 @@ async fn answer(
     }
     let mut answer = match recorded_for {
         Some(caller) => {
-            Box::pin(record::run((inference, surface), request, deadline, caller)).await
+            Box::pin(record::run((inference, surface), request, context, deadline, caller)).await
         }
-        None => infer::run(inference, surface, request, deadline).await,
+        None => infer::run(inference, surface, request, context, deadline).await,
     }?;
+    context.until_logged(inference).await?;
     answer.parameters.extend(misspelt);
     Ok(answer)
 }

@@ -6,6 +6,7 @@ use super::{Surface, parameters, sent, tensors, told};
 use crate::Inference;
 use crate::errors::from_serving;
 use crate::ledger::decisions::{Asked, write_down};
+use crate::request::RequestContext;
 use crate::scoring::{ENTITY, SCORE, Traffic, in_call_order};
 use features::FeatureVector;
 use futures::future::try_join_all;
@@ -30,6 +31,7 @@ pub(super) fn is_asked(request: &ModelInferRequest) -> bool {
 pub(super) async fn run(
     (inference, surface): (&Arc<Inference>, &Arc<Surface>),
     request: ModelInferRequest,
+    context: &RequestContext,
     deadline: Option<Instant>,
     caller: String,
 ) -> Result<ModelInferResponse, Status> {
@@ -41,12 +43,12 @@ pub(super) async fn run(
     };
     asked.check()?;
     let entity = word(ENTITY).unwrap_or_default();
-    let made = score((inference, surface), &request, deadline, &entity).await?;
+    let made = score((inference, surface), &request, context, deadline, &entity).await?;
     let version = made.scored.first().map(|(by, _)| by.version().to_owned());
     let mut response = ModelInferResponse {
         model_name: request.model_name.clone(),
         model_version: version.unwrap_or_default(),
-        id: request.id.clone(),
+        id: context.id.clone(),
         ..ModelInferResponse::default()
     };
     let writing = made.scored.iter().map(|(by, scored)| {
@@ -110,6 +112,7 @@ struct Made {
 async fn score(
     (inference, surface): (&Arc<Inference>, &Arc<Surface>),
     request: &ModelInferRequest,
+    context: &RequestContext,
     deadline: Option<Instant>,
     entity: &str,
 ) -> Result<Made, Status> {
@@ -130,7 +133,7 @@ async fn score(
             "a request with record=true may have {ROWS_MAX} rows, this one has {count}"
         ))));
     }
-    let served = sent::ask(inference, &routed, &inputs, &[], Traffic::Recorded, None);
+    let served = sent::ask(inference, context, &routed, &inputs, &[], Traffic::Recorded, None);
     let (mut parts, keys) = served.map_err(|error| from_serving(&error))?;
     let scored = in_call_order(&parts, |part, at| {
         let entity = keys.as_ref().map_or(entity, |keys| keys[part.places[at]]);

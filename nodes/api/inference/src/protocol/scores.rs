@@ -5,8 +5,9 @@ use crate::errors::from_serving;
 use crate::ledger::decisions;
 use crate::ledger::decisions::{Asked, caller_of, find, score_message};
 use crate::models::watched;
+use crate::request::{RequestContext, check_id};
 use crate::scoring::{
-    Call, Errors, Input, Route, Table, Traffic, in_call_order, request_values, serve,
+    Call, Errors, Input, Route, Table, Traffic, in_call_order, request_values_and_keys, serve,
 };
 use crate::{Inference, ledger};
 use ::ledger::{Entry, link};
@@ -48,6 +49,16 @@ pub struct ScoresService {
     ingest: Arc<IngestApi>,
 }
 
+/// The entities of a request that are scored in one turn.
+struct Entities<'a> {
+    context: &'a RequestContext,
+    route: Route<'a>,
+    keys: &'a [&'a str],
+    row_indexes: &'a [usize],
+    request: &'a HashMap<String, f64>,
+    other_keys: &'a HashMap<String, String>,
+}
+
 impl ScoresService {
     pub fn new(inference: Arc<Inference>, ingest: Arc<IngestApi>) -> Self {
         Self { inference, ingest }
@@ -56,18 +67,27 @@ impl ScoresService {
     /// A score or an error for each entity, with the version that gave the score.
     fn run(
         &self,
-        route: Route<'_>,
-        keys: &[&str],
-        request: &HashMap<String, f64>,
+        entities: &Entities<'_>,
         traffic: Traffic,
         explain: bool,
     ) -> Vec<Result<(Arc<Loaded>, Scored), Status>> {
+        let Entities { context, route, keys, row_indexes, request, other_keys } = *entities;
         let mut columns: Vec<_> =
             request.iter().map(|(name, value)| (name.as_str(), vec![*value])).collect();
         columns.sort_by_key(|(name, _)| *name);
-        let given = &request_values(keys.len(), &columns);
+        let other_keys: Vec<_> =
+            other_keys.iter().map(|(name, key)| (name.as_str(), vec![key.as_str()])).collect();
+        let given = &request_values_and_keys(keys.len(), &columns, &other_keys);
         let input = Input::Table(Table { count: keys.len(), keys: Some(keys), given });
-        let call = Call { route, input, traffic, errors: Errors::PerRow, moments: None };
+        let call = Call {
+            request: context,
+            row_indexes,
+            route,
+            input,
+            traffic,
+            errors: Errors::PerRow,
+            moments: None,
+        };
         match serve(&self.inference, call) {
             Ok(parts) => in_call_order(&parts, |part, at| {
                 let scored = part.scored(at, keys[part.places[at]], explain);
@@ -78,10 +98,25 @@ impl ScoresService {
     }
 
     /// The answers of `ScoreMany` for the entities of one turn.
-    fn run_many(&self, request: &ScoreManyRequest, entities: &[String]) -> Vec<ScoreResponse> {
+    fn run_many(
+        &self,
+        request: &ScoreManyRequest,
+        context: &RequestContext,
+        from: usize,
+    ) -> Vec<ScoreResponse> {
+        let turn = from..request.entities.len().min(from + ENTITIES_PER_TURN);
+        let (entities, row_indexes) = (&request.entities[turn.clone()], &turn.collect::<Vec<_>>());
         let route = Route::Current { model: &request.model, version: &request.version };
         let keys: Vec<&str> = entities.iter().map(String::as_str).collect();
-        let results = self.run(route, &keys, &request.request, Traffic::Live, request.explain);
+        let asked = Entities {
+            context,
+            route,
+            keys: &keys,
+            row_indexes,
+            request: &request.request,
+            other_keys: &request.keys,
+        };
+        let results = self.run(&asked, Traffic::Live, request.explain);
         let answers = results.into_iter().zip(entities).map(|(result, entity)| match result {
             Ok((loaded, scored)) => message(&scored, &loaded),
             Err(status) => ScoreResponse {
@@ -91,7 +126,116 @@ impl ScoresService {
                 ..Default::default()
             },
         });
-        answers.collect()
+        answers.map(|it| ScoreResponse { request_id: context.id.clone(), ..it }).collect()
+    }
+
+    fn context<T>(
+        &self,
+        method: &'static str,
+        request: &Request<T>,
+        id: &str,
+    ) -> Result<RequestContext, Status> {
+        check_id(id)?;
+        Ok(RequestContext::new(&self.inference, id).traced(
+            &self.inference,
+            method,
+            request.metadata().as_ref(),
+        ))
+    }
+
+    async fn score_one(
+        &self,
+        request: Request<ScoreRequest>,
+        context: &RequestContext,
+    ) -> Result<ScoreResponse, Status> {
+        let caller = caller_of(&request);
+        let default = match request.get_ref().min_log_index {
+            0 => ReadLevel::Local,
+            index => ReadLevel::AtLeast(index),
+        };
+        let deadline = deadline::of(request.metadata());
+        reach(&self.inference.replica, request.metadata(), default).await?;
+        let request = request.into_inner();
+        let asked = priority(&request.priority, Priority::Safety)?;
+        crate::audited::scored(
+            &self.inference,
+            (&request.model, &request.version),
+            [&request.entity],
+        )
+        .await?;
+        let permit = self.turn((&request.model, &request.version), asked, deadline).await?;
+        let explain = request.explain || request.record;
+        let route = Route::Current { model: &request.model, version: &request.version };
+        let traffic = if request.record { Traffic::Recorded } else { Traffic::Live };
+        let keys = [request.entity.as_str()];
+        let entity = Entities {
+            context,
+            route,
+            keys: &keys,
+            row_indexes: &[],
+            request: &request.request,
+            other_keys: &request.keys,
+        };
+        let result = self.run(&entity, traffic, explain).pop();
+        let (loaded, scored) =
+            result.ok_or_else(|| Status::internal("the call has no result"))??;
+        let wanted = Wanted { explanation: request.explain, readings: request.readings };
+        let mut response = answer(&scored, &loaded, wanted)?;
+        drop(permit);
+        context.until_logged(&self.inference).await?;
+        if request.record {
+            let asked = Asked { caller, purpose: request.purpose, reviewer: request.reviewer };
+            let record = scored.to_record(&loaded);
+            let written = decisions::write_down(&self.inference, record, &asked).await?;
+            response.decision_id = written.decision_id;
+        }
+        Ok(ScoreResponse { request_id: context.id.clone(), ..response })
+    }
+
+    async fn score_in_turns(
+        &self,
+        request: Request<ScoreManyRequest>,
+        context: RequestContext,
+    ) -> Result<BoxStream<'static, Result<ScoreResponse, Status>>, Status> {
+        let deadline = deadline::of(request.metadata());
+        reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
+        let request = request.into_inner();
+        // Of many answers none is urgent by itself.
+        let asked = priority(&request.priority, Priority::Normal)?;
+        let limit = self.inference.limits.entities_per_request;
+        if request.entities.len() > limit {
+            let said = format!(
+                "a request may name {limit} entities, this one names {}: send them in parts",
+                request.entities.len()
+            );
+            return Err(ErrorCode::RequestTooLarge.status(said));
+        }
+        let this = self.clone();
+        // A wrong model is one error for all; a wrong entity is said in its own answer.
+        self.inference
+            .serving
+            .models
+            .resolve(&*self.inference.replica.machine().read(), &request.model, &request.version)
+            .map_err(|error| from_serving(&error))?;
+        crate::audited::scored(
+            &self.inference,
+            (&request.model, &request.version),
+            &request.entities,
+        )
+        .await?;
+        let turns = (0..request.entities.len()).step_by(ENTITIES_PER_TURN);
+        let shared = Arc::new((this, request, context));
+        let answers = futures::stream::iter(turns).then(move |from| {
+            let shared = Arc::clone(&shared);
+            async move {
+                let (this, request, context) = &*shared;
+                this.turn((&request.model, &request.version), asked, deadline).await?;
+                let answers = this.run_many(request, context, from);
+                context.until_logged(&this.inference).await?;
+                Ok::<_, Status>(futures::stream::iter(answers).map(Ok::<_, Status>))
+            }
+        });
+        Ok(answers.try_flatten().boxed())
     }
 
     /// Waits for the call's turn, by the model's priority or a lower one that is asked for.
@@ -119,45 +263,23 @@ impl Scores for ScoresService {
         &self,
         request: Request<ScoreRequest>,
     ) -> Result<Response<ScoreResponse>, Status> {
-        let caller = caller_of(&request);
-        let default = match request.get_ref().min_log_index {
-            0 => ReadLevel::Local,
-            index => ReadLevel::AtLeast(index),
-        };
-        let deadline = deadline::of(request.metadata());
-        reach(&self.inference.replica, request.metadata(), default).await?;
-        let request = request.into_inner();
-        let asked = priority(&request.priority, Priority::Safety)?;
-        crate::audited::scored(
-            &self.inference,
-            (&request.model, &request.version),
-            [&request.entity],
-        )
-        .await?;
-        let _permit = self.turn((&request.model, &request.version), asked, deadline).await?;
-        let explain = request.explain || request.record;
-        let route = Route::Current { model: &request.model, version: &request.version };
-        let traffic = if request.record { Traffic::Recorded } else { Traffic::Live };
-        let keys = [request.entity.as_str()];
-        let result = self.run(route, &keys, &request.request, traffic, explain).pop();
-        let (loaded, scored) =
-            result.ok_or_else(|| Status::internal("the call has no result"))??;
-        let wanted = Wanted { explanation: request.explain, readings: request.readings };
-        let mut response = answer(&scored, &loaded, wanted)?;
-        if request.record {
-            let asked = Asked { caller, purpose: request.purpose, reviewer: request.reviewer };
-            let record = scored.to_record(&loaded);
-            let written = decisions::write_down(&self.inference, record, &asked).await?;
-            response.decision_id = written.decision_id;
-        }
-        Ok(Response::new(response))
+        let context =
+            self.context("hearth.v1.Scores/Score", &request, &request.get_ref().request_id)?;
+        let answer = self.score_one(request, &context).await;
+        answer.inspect_err(|status| context.fail(status)).map(Response::new)
     }
 
     async fn decide(
         &self,
         request: Request<DecideRequest>,
     ) -> Result<Response<ScoreResponse>, Status> {
-        super::decide::decide(&self.inference, &self.ingest, request).await.map(Response::new)
+        // Its id is checked with the rest, since a refused request still delivers its alarms.
+        let context = RequestContext::new(&self.inference, &request.get_ref().request_id);
+        let mut context =
+            context.traced(&self.inference, "hearth.v1.Scores/Decide", request.metadata().as_ref());
+        let answer =
+            super::decide::decide(&self.inference, &self.ingest, request, &mut context).await;
+        answer.inspect_err(|status| context.fail(status)).map(Response::new)
     }
 
     type WatchStream = BoxStream<'static, Result<ScoreUpdate, Status>>;
@@ -187,45 +309,11 @@ impl Scores for ScoresService {
         &self,
         request: Request<ScoreManyRequest>,
     ) -> Result<Response<Self::ScoreManyStream>, Status> {
-        let deadline = deadline::of(request.metadata());
-        reach(&self.inference.replica, request.metadata(), ReadLevel::Local).await?;
-        let request = request.into_inner();
-        // Of many answers none is urgent by itself.
-        let asked = priority(&request.priority, Priority::Normal)?;
-        let limit = self.inference.limits.entities_per_request;
-        if request.entities.len() > limit {
-            let said = format!(
-                "a request may name {limit} entities, this one names {}: send them in parts",
-                request.entities.len()
-            );
-            return Err(ErrorCode::RequestTooLarge.status(said));
-        }
-        let this = self.clone();
-        // A wrong model is one error for all; a wrong entity is said in its own answer.
-        self.inference
-            .serving
-            .models
-            .resolve(&*self.inference.replica.machine().read(), &request.model, &request.version)
-            .map_err(|error| from_serving(&error))?;
-        crate::audited::scored(
-            &self.inference,
-            (&request.model, &request.version),
-            &request.entities,
-        )
-        .await?;
-        let turns = (0..request.entities.len()).step_by(ENTITIES_PER_TURN);
-        let shared = Arc::new((this, request));
-        let answers = futures::stream::iter(turns).then(move |from| {
-            let shared = Arc::clone(&shared);
-            async move {
-                let (this, request) = &*shared;
-                this.turn((&request.model, &request.version), asked, deadline).await?;
-                let to = request.entities.len().min(from + ENTITIES_PER_TURN);
-                let answers = this.run_many(request, &request.entities[from..to]);
-                Ok::<_, Status>(futures::stream::iter(answers).map(Ok::<_, Status>))
-            }
-        });
-        Ok(Response::new(answers.try_flatten().boxed()))
+        let context =
+            self.context("hearth.v1.Scores/ScoreMany", &request, &request.get_ref().request_id)?;
+        let answers = self.score_in_turns(request, context.clone()).await;
+        let answers = answers.inspect_err(|status| context.fail(status))?;
+        Ok(Response::new(answers.inspect_err(move |status| context.fail(status)).boxed()))
     }
 
     async fn get_decision(
@@ -298,8 +386,13 @@ impl Scores for ScoresService {
         &self,
         request: Request<PredictRequest>,
     ) -> Result<Response<PredictResponse>, Status> {
-        reach(&self.inference.replica, request.metadata(), ReadLevel::Linearizable).await?;
-        crate::predict::call(&self.inference, request.into_inner()).await.map(Response::new)
+        let context =
+            self.context("hearth.v1.Scores/Predict", &request, &request.get_ref().request_id)?;
+        let reached =
+            reach(&self.inference.replica, request.metadata(), ReadLevel::Linearizable).await;
+        reached.inspect_err(|status| context.fail(status))?;
+        let answer = crate::predict::call(&self.inference, request.into_inner(), &context).await;
+        answer.inspect_err(|status| context.fail(status)).map(Response::new)
     }
 
     async fn get_ledger_head(

@@ -4,9 +4,10 @@ use super::ask::Ask;
 use super::explained::is_explanation;
 use super::{Surface, parameters, record, tensors};
 use crate::Inference;
+use crate::request::RequestContext;
 use crate::scoring::{
     Call, ENTITY, Errors, FEATURES, Input, Part, Route, Table, Traffic, is_own_input,
-    request_values, serve,
+    request_values_and_keys, serve, takes_key,
 };
 use authorization::asked_about;
 use authorization::caller::current;
@@ -76,6 +77,7 @@ pub(super) fn rows(inputs: &[Tensor]) -> usize {
 /// Serves the inputs of a request. Returns its keys too, if it is by entity.
 pub(super) fn ask<'a>(
     inference: &Inference,
+    request: &RequestContext,
     routed: &Routed,
     inputs: &'a [Tensor],
     wanted: &[String],
@@ -86,7 +88,13 @@ pub(super) fn ask<'a>(
     let mut named = inputs.iter().filter(|input| input.name == ENTITY);
     let Some(keys) = named.next().filter(|_| !has_own_entity(routed.stable())) else {
         let input = Input::Tensors { inputs, wanted };
-        return Ok((serve(inference, Call { route, input, traffic, errors, moments })?, None));
+        return Ok((
+            serve(
+                inference,
+                Call { request, row_indexes: &[], route, input, traffic, errors, moments },
+            )?,
+            None,
+        ));
     };
     if named.next().is_some() {
         return Err(ServingError::Invalid(format!("input `{ENTITY}` is there twice")));
@@ -96,13 +104,21 @@ pub(super) fn ask<'a>(
             "send `entity` without `features`: the node reads the features itself".to_owned(),
         ));
     }
-    let keys: Result<Vec<_>, _> = keys_of(keys)?.iter().map(|it| std::str::from_utf8(it)).collect();
-    let keys = keys.map_err(|_| ServingError::Invalid(format!("input `{ENTITY}` is not UTF-8")))?;
-    let columns = inputs.iter().filter(|input| input.name != ENTITY).map(column);
-    let columns = columns.collect::<Result<Vec<_>, _>>()?;
-    let given = &request_values(keys.len(), &columns);
+    let keys = texts_of(keys)?;
+    let (mut columns, mut other_keys) = (Vec::new(), Vec::new());
+    for input in inputs.iter().filter(|input| input.name != ENTITY) {
+        if takes_key(routed, &input.name) {
+            other_keys.push((input.name.as_str(), texts_of(input)?));
+        } else {
+            columns.push(column(input)?);
+        }
+    }
+    let given = &request_values_and_keys(keys.len(), &columns, &other_keys);
     let input = Input::Table(Table { count: keys.len(), keys: Some(&keys), given });
-    let parts = serve(inference, Call { route, input, traffic, errors, moments })?;
+    let parts = serve(
+        inference,
+        Call { request, row_indexes: &[], route, input, traffic, errors, moments },
+    )?;
     Ok((parts, Some(keys)))
 }
 
@@ -112,12 +128,18 @@ fn has_own_entity(loaded: &Loaded) -> bool {
     is_own_input(loaded, ENTITY) || (loaded.view().is_none() && columns.any(|it| it.name == ENTITY))
 }
 
+fn texts_of(input: &Tensor) -> Result<Vec<&str>, ServingError> {
+    let keys: Result<Vec<_>, _> =
+        keys_of(input)?.iter().map(|it| std::str::from_utf8(it)).collect();
+    keys.map_err(|_| ServingError::Invalid(format!("input `{}` is not UTF-8", input.name)))
+}
+
 fn keys_of(input: &Tensor) -> Result<&[Vec<u8>], ServingError> {
     match &input.data {
         Data::Bytes(keys) => Ok(keys),
         _ => Err(ServingError::Invalid(format!(
-            "input `{ENTITY}` must be BYTES [-1, 1], got {} {:?}",
-            input.datatype, input.shape
+            "input `{}` must be BYTES [-1, 1], got {} {:?}",
+            input.name, input.datatype, input.shape
         ))),
     }
 }

@@ -1,10 +1,13 @@
 //! The one function that answers a call to a model. Every protocol is an adapter over [`serve`].
 
+mod log;
 mod monitor;
+pub(crate) mod recovery;
 mod rows;
 mod tensors;
 
 use crate::Inference;
+use crate::request::RequestContext;
 use features::{FeatureVector, Status};
 use models::{Batch, Tensor};
 use serving::{Given, Loaded, Moments, Routed, Row, Rows, Scored, ServingError};
@@ -13,7 +16,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-pub(crate) use rows::{Table, request_values};
+pub(crate) use log::is_logged;
+pub(crate) use rows::{Table, request_values, request_values_and_keys, takes_key};
 pub(crate) use tensors::{ENTITY, FEATURES, SCORE, is_own_input};
 
 /// A run that will take longer does not hold up the thread that serves its connection.
@@ -22,6 +26,9 @@ const SHORT: Duration = Duration::from_micros(500);
 const EXPLAINED_SHORT: usize = 8;
 
 pub(crate) struct Call<'a> {
+    pub request: &'a RequestContext,
+    /// Where each row stands in the request. Empty if the call is the whole request.
+    pub row_indexes: &'a [usize],
     pub route: Route<'a>,
     pub input: Input<'a>,
     pub traffic: Traffic,
@@ -80,6 +87,8 @@ pub(crate) struct Part {
     pub rows: Rows,
     /// NaN for a refused row; empty if the model has no score, or only other outputs were wanted.
     pub scores: Vec<f32>,
+    /// Instead of scores, if the model gives a vector; empty for a refused row.
+    pub vectors: Vec<Vec<f32>>,
     /// The outputs of the model's own file, if its own inputs were sent.
     pub outputs: Option<Vec<Tensor>>,
     given: Vec<Result<Given, ServingError>>,
@@ -87,16 +96,20 @@ pub(crate) struct Part {
 }
 
 /// Routes each row to its version, reads its features, runs the model, and feeds drift, shadow and the log of served
-/// scores. The active version's part comes first. Do not hold the state's lock.
-pub(crate) fn serve(inference: &Inference, call: Call<'_>) -> Result<Vec<Part>, ServingError> {
-    let Call { route, input, traffic, errors, mut moments } = call;
+/// scores. The active version's part comes first. Do not hold the state's lock, and answer only after
+/// [`RequestContext::until_logged`].
+pub(crate) fn serve(inference: &Inference, mut call: Call<'_>) -> Result<Vec<Part>, ServingError> {
+    let Call { request, route, input, traffic, errors, .. } = call;
     let (models, state) = (&inference.serving.models, inference.replica.machine().read());
     let routed = match route {
         Route::Current { model, version } => Cow::Owned(models.route(&*state, model, version)?),
         Route::Chosen(routed) => Cow::Borrowed(routed),
     };
     let mut parts = match input {
-        Input::Table(table) => table.read(models, &*state, &routed)?,
+        Input::Table(table) => {
+            let _span = request.step(inference, "features", routed.stable(), table.count);
+            table.read(models, &*state, &routed)?
+        }
         Input::Tensors { inputs, .. } => vec![tensors::part(&routed, inputs)?],
     };
     drop(state);
@@ -104,6 +117,13 @@ pub(crate) fn serve(inference: &Inference, call: Call<'_>) -> Result<Vec<Part>, 
         rows::check(&parts, traffic)?;
     }
     for part in &mut parts {
+        if traffic == Traffic::Recorded && part.loaded.manifest().gives_vector() {
+            let said = format!(
+                "model {} gives a vector, which is no decision to record",
+                part.loaded.name()
+            );
+            return Err(ServingError::Invalid(said));
+        }
         let count = part.places.len() - part.rows.refused.len();
         if count > 0 || part.places.is_empty() {
             // A load must not count as the time of this run.
@@ -112,13 +132,14 @@ pub(crate) fn serve(inference: &Inference, call: Call<'_>) -> Result<Vec<Part>, 
             part.scores = vec![f32::NAN; part.places.len()];
             continue;
         }
+        let _span = request.step(inference, "model", &part.loaded, count);
         let begun = Instant::now();
         let outcome = match input {
             Input::Table(_) => rows::run(part, errors),
             Input::Tensors { inputs, wanted } => tensors::run(part, inputs, wanted, traffic),
         };
         part.took = begun.elapsed();
-        match &mut moments {
+        match &mut call.moments {
             Some(moments) => {
                 moments.inputs_read = moments.inputs_read.or(Some(begun));
                 moments.inferred = Some(begun + part.took);
@@ -127,8 +148,11 @@ pub(crate) fn serve(inference: &Inference, call: Call<'_>) -> Result<Vec<Part>, 
         }
         outcome?;
     }
-    for part in parts.iter().filter(|_| traffic != Traffic::Trial) {
-        monitor::observe(inference, &routed, input, traffic, part);
+    if traffic != Traffic::Trial {
+        log::write(inference, &call, &parts)?;
+        for part in &parts {
+            monitor::observe(inference, &routed, &call, part);
+        }
     }
     Ok(parts)
 }
@@ -177,6 +201,7 @@ impl Part {
             places,
             rows: Rows::default(),
             scores: Vec::new(),
+            vectors: Vec::new(),
             outputs: None,
             given: Vec::new(),
             took: Duration::ZERO,
@@ -187,11 +212,16 @@ impl Part {
         Batch::of(&self.rows.features, self.places.len())
     }
 
+    /// NaN for a row that has a vector instead.
     pub(crate) fn score(&self, at: usize) -> Result<f64, ServingError> {
         if let Some(error) = self.rows.refused.get(&at) {
             return Err(error.clone());
         }
+        if let Some(wrong) = self.vectors.get(at).into_iter().flatten().find(|it| !it.is_finite()) {
+            return Err(ServingError::Failed(format!("the model gave {wrong}")));
+        }
         let score = self.scores.get(at).map(|score| f64::from(*score));
+        let score = score.or_else(|| self.vectors.get(at).map(|_| f64::NAN));
         score.ok_or_else(|| ServingError::Failed("output `score` is not one number a row".into()))
     }
 
@@ -218,6 +248,7 @@ impl Part {
             None => self.sent_row(at, entity),
         };
         let mut scored = Scored::new(&self.loaded, row, score);
+        scored.vector = self.vectors.get(at).cloned().unwrap_or_default();
         if explain {
             scored.explain(&self.loaded)?;
         }

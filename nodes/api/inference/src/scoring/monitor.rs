@@ -1,18 +1,14 @@
 //! What live traffic leaves behind: counts for drift, rows for the shadow, and scores that outcomes can find.
 
+use super::log::is_logged;
 use super::rows::{pick, row_bytes};
 use super::tensors::first_row;
-use super::{Input, Part, Table, Traffic};
+use super::{Call, Input, Part, Table, Traffic};
 use crate::Inference;
-use serving::{Asked, Beside, Routed, Sent};
+use serving::{Asked, Beside, Routed};
 
-pub(super) fn observe(
-    inference: &Inference,
-    routed: &Routed,
-    input: Input<'_>,
-    traffic: Traffic,
-    part: &Part,
-) {
+pub(super) fn observe(inference: &Inference, routed: &Routed, call: &Call<'_>, part: &Part) {
+    let Call { request, input, traffic, .. } = *call;
     let Part { loaded, rows, took, .. } = part;
     // The answer to a what-if question is no score of the entity.
     let mut scores = part.scores.clone();
@@ -29,15 +25,23 @@ pub(super) fn observe(
         leave_out(&mut scores, |at| !part.is_entity(at));
         keys = Some(part.places.iter().map(move |at| all[*at]));
     }
-    if let Some(keys) = keys.clone().filter(|_| traffic == Traffic::Live) {
+    if let Some(keys) =
+        keys.clone().filter(|_| traffic == Traffic::Live && !is_logged(loaded, &request.id))
+    {
         inference.note_served(loaded, keys.zip(scores.iter().copied().map(f64::from)));
     }
     if !routed.has_shadow() {
         return;
     }
-    let sent = &loaded.view().map_or_default(|view| Sent::of_rows(view, &part.given));
-    let beside =
-        Beside { routed, answered: loaded, rows: part.batch(), scores: &scores, sent, took: *took };
+    let given = &part.given;
+    let beside = Beside {
+        routed,
+        answered: loaded,
+        rows: part.batch(),
+        scores: &scores,
+        given,
+        took: *took,
+    };
     match keys {
         Some(keys) => inference.serving.models.shade(&beside, keys),
         None => shade_values(inference, &beside, input, part),
@@ -63,7 +67,7 @@ fn shade_values(inference: &Inference, beside: &Beside<'_>, input: Input<'_>, pa
         Input::Tensors { inputs, .. } if part.outputs.is_some() => Asked::Inputs(inputs.to_vec()),
         _ => {
             let values = pick(beside.rows, &good);
-            Asked::Rows { values, entities: Vec::new(), sent: Sent::default() }
+            Asked::Rows { values, entities: Vec::new(), given: Vec::new() }
         }
     };
     let scores = good.iter().map(|at| beside.scores[*at]).collect();

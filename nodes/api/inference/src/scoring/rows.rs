@@ -39,6 +39,41 @@ pub(crate) fn request_values<'a>(
     }
 }
 
+/// The name of a key of other entities, with one key for each row or one for all.
+pub(crate) type KeyColumn<'a> = (&'a str, Vec<&'a str>);
+
+/// Whether one of the versions that answer reads another entity by a key of this name.
+pub(crate) fn takes_key(routed: &Routed, name: &str) -> bool {
+    routed.answering().filter_map(|it| it.view()).any(|view| view.request_keys().contains(&name))
+}
+
+/// [`request_values`] with the keys of other entities.
+pub(crate) fn request_values_and_keys<'a>(
+    count: usize,
+    columns: &'a [SentColumn<'a>],
+    keys: &'a [KeyColumn<'a>],
+) -> impl Fn(&Routed, &Loaded, &[usize]) -> Vec<Result<Given, ServingError>> {
+    let values = request_values(count, columns);
+    move |routed: &Routed, loaded: &Loaded, places: &[usize]| {
+        let of_row = |at: usize, (name, column): &KeyColumn<'_>| {
+            let key = match column[..] {
+                _ if !takes_key(routed, name) => {
+                    Err(format!("the model reads no entity by a key `{name}`"))
+                }
+                [key] => Ok(key),
+                _ if column.len() == count => Ok(column[at]),
+                _ => Err(format!("send one key `{name}`, or {count}")),
+            };
+            key.map(|key| ((*name).to_owned(), key.to_owned())).map_err(ServingError::Invalid)
+        };
+        let with_keys = |(given, at): (Result<Given, ServingError>, &usize)| {
+            let keys = keys.iter().map(|it| of_row(*at, it)).collect::<Result<_, _>>()?;
+            given.map(|given| Given { keys, ..given })
+        };
+        values(routed, loaded, places).into_iter().zip(places).map(with_keys).collect()
+    }
+}
+
 fn takes(loaded: &Loaded, request_value: &str) -> bool {
     let name = request_value.strip_prefix("request.").unwrap_or(request_value);
     loaded.view().is_some_and(|view| view.request().iter().any(|value| value.name == name))
@@ -115,26 +150,41 @@ pub(super) fn pick(batch: Batch<'_>, rows: &[usize]) -> FeatureRows {
     picked
 }
 
-/// Scores the rows that are not refused.
+/// Runs the model on the rows that are not refused.
 pub(super) fn run(part: &mut Part, errors: Errors) -> Result<(), ServingError> {
+    if part.loaded.manifest().gives_vector() {
+        part.vectors = run_each(part, errors, Vec::new(), Loaded::vector_rows)?;
+    } else {
+        part.scores = run_each(part, errors, f32::NAN, Loaded::score_rows)?;
+    }
+    Ok(())
+}
+
+/// A result for each row, which is `blank` for a refused one.
+fn run_each<T: Clone>(
+    part: &mut Part,
+    errors: Errors,
+    blank: T,
+    run_rows: fn(&Loaded, &FeatureRows, usize) -> Result<Vec<T>, ServingError>,
+) -> Result<Vec<T>, ServingError> {
     let count = part.places.len();
     let good: Vec<usize> = (0..count).filter(|at| !part.rows.refused.contains_key(at)).collect();
     let run = |range: std::ops::Range<usize>| {
         if range.len() == count {
-            return part.loaded.score_rows(&part.rows.features, count);
+            return run_rows(&part.loaded, &part.rows.features, count);
         }
-        part.loaded.score_rows(&pick(part.batch(), &good[range.clone()]), range.len())
+        run_rows(&part.loaded, &pick(part.batch(), &good[range.clone()]), range.len())
     };
     let results = match errors {
         Errors::PerRow => isolate(0..good.len(), &run)?,
         Errors::PerCall => run(0..good.len())?.into_iter().map(Ok).collect(),
     };
-    part.scores = vec![f32::NAN; count];
+    let mut all = vec![blank; count];
     for (at, result) in good.into_iter().zip(results) {
         match result {
-            Ok(score) => part.scores[at] = score,
+            Ok(result) => all[at] = result,
             Err(error) => drop(part.rows.refused.insert(at, error)),
         }
     }
-    Ok(())
+    Ok(all)
 }

@@ -54,9 +54,8 @@ pub(super) fn run(
         }
         _ => return run_file(part, inputs, wanted),
     };
-    part.scores = loaded.score_rows(&values, count)?;
     part.rows = Rows::of_values(values, count);
-    Ok(())
+    super::rows::run(part, super::Errors::PerCall)
 }
 
 /// The file's own outputs, with `score` beside them where one number has one meaning.
@@ -79,6 +78,7 @@ fn run_file(part: &mut Part, inputs: &[Tensor], wanted: &[String]) -> Result<(),
         _ => Vec::new(),
     };
     part.rows = Rows::of_values(loaded.rows_of(inputs).unwrap_or_default(), count);
+    part.vectors = loaded.vectors_of(&outputs);
     part.outputs = Some(outputs);
     Ok(())
 }

@@ -43,12 +43,12 @@ impl Filter {
         check_model(inference, &model)?;
         let mut versions = inference.serving.models.all_loaded();
         versions.retain(|version| model.is_empty() || version.name() == model);
-        if let Some(value) = versions.first().and_then(|it| it.lacking_request(&[]))
+        if let Some(why) = versions.first().and_then(|it| it.why_only_calls())
             && !model.is_empty()
-            && versions.iter().all(|it| it.lacking_request(&[]).is_some())
+            && versions.iter().all(|it| it.why_only_calls().is_some())
         {
             return Err(ErrorCode::InvalidSubscription.status(format!(
-                "model {model} needs request value `{value}`, so it answers only calls and stores no scores"
+                "model {model} {why}, so it answers only calls and stores no scores"
             )));
         }
         let known: BTreeSet<&str> =

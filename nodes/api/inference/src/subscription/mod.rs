@@ -108,7 +108,7 @@ fn check_rights(
     caller: Arc<Caller>,
     request: &WatchScoresRequest,
 ) -> Result<Option<Arc<Caller>>, Status> {
-    caller.may(Right::Score).map_err(|why| Status::permission_denied(why.to_string()))?;
+    caller.may(Right::Score).map_err(authorization::status::denied)?;
     if caller.class >= schema::Class::Personal {
         return Ok(None);
     }

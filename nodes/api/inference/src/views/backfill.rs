@@ -38,6 +38,10 @@ pub(crate) async fn wait(
     }
 }
 
+pub(super) fn with_margin(deadline: Option<Instant>) -> Option<Instant> {
+    deadline.map(|end| end.checked_sub(ANSWER_MARGIN).unwrap_or(end))
+}
+
 /// Holds a version back until its view has its history. `force` only passes a backfill that is failing.
 pub(crate) async fn before_serving(
     inference: &Inference,
@@ -45,8 +49,7 @@ pub(crate) async fn before_serving(
     force: bool,
     deadline: Option<Instant>,
 ) -> Result<(), Status> {
-    let deadline = deadline.map(|end| end.checked_sub(ANSWER_MARGIN).unwrap_or(end));
-    match wait(inference, deadline, |state| of_model(state, name, version)).await {
+    match wait(inference, with_margin(deadline), |state| of_model(state, name, version)).await {
         Some(Backfill { percent, error }) if error.is_empty() => Err(ErrorCode::ViewBackfilling.status(format!(
             "the windows of {name} {version} are still being backfilled ({percent} %): ask again"
         ))),

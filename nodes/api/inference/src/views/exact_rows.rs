@@ -29,7 +29,12 @@ pub(crate) async fn push_command(
     let Ok(view) = FeatureView::parse(&text) else { return Ok(Command::PushView { text, author }) };
     let has_new_terms =
         |it: &FeatureDef| matches!(&it.source, Source::Expression(it) if it.has_new_terms());
-    if view.definitions().iter().any(has_new_terms) {
+    if features::has_record_terms(&text)
+        || view
+            .definitions()
+            .iter()
+            .any(|it| has_new_terms(it) || it.has_new_shape() || it.source.has_new_aggregate())
+    {
         replica.until_upgraded().await.map_err(|error| from_raft(&error))?;
     }
     let keys = [
@@ -62,7 +67,7 @@ fn leaves_limit_open(view: &FeatureView) -> bool {
 }
 
 fn leaves_rounding_open(view: &FeatureView) -> bool {
-    let mut sources = view.definitions().iter().map(|it| &it.source);
+    let mut sources = view.with_joined().flat_map(FeatureView::definitions).map(|it| &it.source);
     view.exact_quantiles().is_none()
         && sources
             .any(|it| matches!(it, Source::Window { aggregate: Aggregate::Percentile(_), .. }))

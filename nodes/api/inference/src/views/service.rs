@@ -1,6 +1,6 @@
 //! Feature views in, and what is known of them.
 
-use super::backfill;
+use super::{activation, backfill};
 use crate::Inference;
 use authorization::caller::acting;
 use authorization::reading::reach;
@@ -9,8 +9,8 @@ use features::{FeatureView, Source};
 use proto::ErrorCode;
 use proto::hearth::views_server::Views;
 use proto::hearth::{
-    GetViewRequest, ListViewsRequest, ListViewsResponse, PushViewRequest, RetireViewRequest, View,
-    ViewFeature,
+    ActivateViewRequest, GetViewRequest, ListViewsRequest, ListViewsResponse, PushViewRequest,
+    RetireViewRequest, View, ViewFeature,
 };
 use raft::ReadLevel;
 use scores::KnownView;
@@ -113,10 +113,22 @@ impl Views for ViewsService {
         self.find(&name, version).map(Response::new)
     }
 
+    async fn activate(
+        &self,
+        request: Request<ActivateViewRequest>,
+    ) -> Result<Response<View>, Status> {
+        let deadline = authorization::deadline::of(request.metadata());
+        let request = request.into_inner();
+        let (name, version) = (request.name.clone(), request.version);
+        let command = activation::command(&self.inference, request, deadline).await?;
+        self.change(&command, &name, version).await.map(Response::new)
+    }
+
     async fn retire(&self, request: Request<RetireViewRequest>) -> Result<Response<View>, Status> {
         let RetireViewRequest { name, version, actor } = request.into_inner();
         let actor = acting(&actor);
         check_name("actor", &actor)?;
+        activation::check_retirement(&self.inference, &name, version).await?;
         let command = Command::RetireView { name: name.clone(), version, actor };
         self.change(&command, &name, version).await.map(Response::new)
     }
@@ -131,38 +143,42 @@ fn check_name(what: &str, name: &str) -> Result<(), Status> {
     Ok(())
 }
 
-fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -> View {
+fn source_of(view: &FeatureView, feature: &features::FeatureDef) -> String {
+    match &feature.source {
+        Source::Window { kind, aggregate, window, hour, filter } => {
+            let filter = filter.map_or_default(|it| format!(" where {it}"));
+            let kind = kind.as_ref().map_or("any", |kind| kind.as_str());
+            let kind =
+                feature.selection.as_ref().map_or_else(|| kind.to_owned(), ToString::to_string);
+            let window = window.map_or_else(|| "ever".to_owned(), |it| it.to_string());
+            let hour = hour.map_or_default(|hour| format!(" hour {hour}"));
+            format!("{kind} {aggregate} {window}{hour}{filter}")
+        }
+        Source::Rows { of, aggregate, window } => {
+            let window = of.window(*window).map_or_else(|| "ever".to_owned(), |it| it.to_string());
+            let limited =
+                of.selection(view.entity()).filter(|_| !of.is_exact && of.newest.is_none());
+            let limit = limited.map_or_default(|it| format!(", of the newest {} rows", it.limit));
+            format!("{}.{of} {aggregate} {window}{limit}", of.table().name)
+        }
+        Source::Column { path, transform } => format!("{} {transform}", path.as_str()),
+        Source::Joined(it) => {
+            let entity = it.entity.as_deref().unwrap_or(view.entity_name());
+            format!("{} of {entity} via {}", source_of(view, &it.feature), it.key)
+        }
+        Source::Score(score) => score.to_string(),
+        Source::Sequence(sequence) => sequence.to_string(),
+        Source::Expression(expression) => expression.as_str().to_owned(),
+    }
+}
+
+fn message(state: &State, known: &KnownView, whole: bool) -> View {
+    let KnownView { record, view } = known;
     let since_us = state.features().since_us(view);
     let features = view.features().iter().zip(since_us).map(|(feature, since_us)| ViewFeature {
         name: feature.name.clone(),
-        source: match &feature.source {
-            Source::Window { kind, aggregate, window, hour, filter } => {
-                let filter = filter.map_or_default(|it| format!(" where {it}"));
-                let kind = kind.as_ref().map_or("any", |kind| kind.as_str());
-                let window = window.map_or_else(|| "ever".to_owned(), |it| it.to_string());
-                let hour = hour.map_or_default(|hour| format!(" hour {hour}"));
-                format!("{kind} {aggregate} {window}{hour}{filter}")
-            }
-            Source::Rows { of, aggregate, window } => {
-                let window =
-                    of.window(*window).map_or_else(|| "ever".to_owned(), |it| it.to_string());
-                let limited =
-                    of.selection(view.entity()).filter(|_| !of.is_exact && of.newest.is_none());
-                let limit =
-                    limited.map_or_default(|it| format!(", of the newest {} rows", it.limit));
-                format!("{}.{of} {aggregate} {window}{limit}", of.table().name)
-            }
-            Source::Column { path, transform } => format!("{} {transform}", path.as_str()),
-            Source::Score(score) => score.to_string(),
-            Source::Sequence(sequence) => sequence.to_string(),
-            Source::Expression(expression) => expression.as_str().to_owned(),
-        },
-        shape: match feature.value_type() {
-            features::ValueType::Sequence { steps, channels } => {
-                vec![steps as u32, channels as u32]
-            }
-            _ => Vec::new(),
-        },
+        source: source_of(view, feature),
+        shape: feature.shape().into_iter().map(|size| size as u32).collect(),
         default: feature.default,
         since_us,
     });
@@ -171,12 +187,13 @@ fn message(state: &State, KnownView { record, view }: &KnownView, whole: bool) -
         version: view.version(),
         entity: view.entity_name().to_owned(),
         fingerprint: view.fingerprint().to_string(),
-        state: state.scoring().view_state(record.retired, view.name(), view.version()).to_owned(),
+        state: state.scoring().view_state(known).to_owned(),
         author: record.author.clone(),
         pushed_us: record.pushed_us,
         log_index: record.log_index,
         models: state.scoring().view_readers(view.name(), view.version()),
         features: features.collect(),
+        keys: view.request_keys().into_iter().map(str::to_owned).collect(),
         request: view.request().iter().map(|value| value.name.clone()).collect(),
         backfill: backfill::of_view(state, view).filter(|_| !record.retired),
         memory: String::new(),

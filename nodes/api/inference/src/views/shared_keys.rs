@@ -11,10 +11,13 @@ pub(super) fn warning(state: &State, view: &FeatureView) -> Option<String> {
     let rows = state.rows();
     let (own, site) = (view.site_table()?, rows.site());
     let kind = view.definitions().iter().find_map(|feature| match &feature.source {
+        _ if feature.selection.is_some() => None,
         Source::Window { kind: None, .. } => Some("any".to_owned()),
-        source => {
-            source.kind().map(|it| it.to_string()).filter(|it| site.table_of_kind(it).is_none())
-        }
+        source => source
+            .kinds()
+            .iter()
+            .map(ToString::to_string)
+            .find(|it| site.table_of_kind(it).is_none()),
     })?;
     let others =
         || site.tables.iter().filter(|it| it.name != own && it.why_no_entities().is_none());

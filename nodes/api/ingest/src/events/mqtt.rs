@@ -1,8 +1,10 @@
 //! A batch of MQTT, Kafka or HTTP messages into the log, again and again until it is there.
 
 use super::alarms::{Alarms, is_denied};
+use super::check_resident;
 use crate::IngestApi;
 use crate::feeds::take_lines;
+use crate::source_texts;
 use bytes::Bytes;
 use config::Mqtt;
 use formats::lines::{numbered, without_mark};
@@ -14,7 +16,7 @@ use proto::json::event as event_json;
 use registers::{DeadLetter, SourceProgress};
 use replica::EventCheck;
 use schema::marks::Delivery;
-use schema::{Event, EventRef};
+use schema::{Event, EventRef, Text};
 use state::{Command, IngestCounts, Reply, UnreadableMessage, ingest_bytes};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -85,16 +87,14 @@ impl Intake {
         message: &Message,
         alarms: &Alarms,
         check: &EventCheck,
-    ) -> Result<Vec<payload::Read>, String> {
+    ) -> Result<Vec<payload::Read>, Text> {
         if message.over.is_some()
             && self.reader.mapping().is_some_and(|it| it.ignores(&message.topic))
         {
             return Ok(Vec::new());
         }
         if let Some(bytes) = message.over {
-            return Err(format!(
-                "the message has {bytes} bytes: raise message_bytes, or send less"
-            ));
+            return Err(source_texts::message_too_long(bytes));
         }
         let received_us =
             message.stored_us.filter(|us| *us < alarms.now_us + schema::event::CLOCK_AHEAD_US);
@@ -151,7 +151,7 @@ impl Intake {
             };
             let read = match self.read(message, alarms, &check) {
                 Ok(read) if read.is_empty() && !is_mapped => {
-                    Err("there is no event in it".to_owned())
+                    Err(source_texts::message_without_event())
                 }
                 outcome => outcome,
             };
@@ -159,7 +159,7 @@ impl Intake {
                 Ok(read) => read,
                 Err(reason) => {
                     note_unreadable(&message.payload);
-                    letters.push(whole_letter(self.protocol, message, &reason));
+                    letters.push(whole_letter(self.protocol, message, reason));
                     continue;
                 }
             };
@@ -168,8 +168,12 @@ impl Intake {
             for outcome in read {
                 let (reason, text) = match outcome {
                     Ok(mut event) => {
-                        let Err(error) = event.settle_with(|it| check.settle(it, alarms.now_us))
-                        else {
+                        let settled = event.settle_with(|it| check.settle(it, alarms.now_us));
+                        let checked = match settled {
+                            Ok(()) => check_resident(&self.api, &check, &EventRef::from(&event)),
+                            Err(error) => Err(formats::event_refused(&error)),
+                        };
+                        let Err(reason) = checked else {
                             events.push(event);
                             continue;
                         };
@@ -177,7 +181,7 @@ impl Intake {
                             events.push(alarm);
                             continue;
                         }
-                        (error.to_string(), text_of(event))
+                        (reason, text_of(event))
                     }
                     Err((reason, text)) if is_reported => {
                         letters.push(self.letter(message, &reason, &text));
@@ -192,7 +196,7 @@ impl Intake {
         Sorted { events, letters, unreadable }
     }
 
-    fn letter(&self, message: &Message, reason: &str, text: &str) -> DeadLetter {
+    fn letter(&self, message: &Message, reason: &Text, text: &str) -> DeadLetter {
         DeadLetter::new(self.protocol, &message.topic, reason, text.as_bytes())
     }
 
@@ -239,7 +243,9 @@ impl Intake {
             let masked: Vec<_> =
                 part.iter().map(|it| crate::redaction::redact(&self.api.replica, it)).collect();
             let letters = masked.iter().map(DeadLetter::id).collect();
-            let kept = self.propose(Command::RecordDeadLetters(masked).encode(), false).await;
+            let kept = self
+                .propose(self.api.replica.encode(&Command::RecordDeadLetters(masked)), false)
+                .await;
             self.figure.count(SourceProgress {
                 not_understood: part.len() as u64,
                 letters,
@@ -271,7 +277,7 @@ impl Intake {
     /// A node that has just started does not know the declared kinds yet.
     async fn catch_up(&self) {
         let replica = &self.api.replica;
-        if replica.machine().event_check().level < state::Level::V1 {
+        if !replica.machine().event_check().level.is_writable() {
             drop(replica::reading::reach_level(replica, raft::ReadLevel::Linearizable).await);
         }
     }
@@ -302,7 +308,7 @@ impl Intake {
                     DeadLetter::new(
                         self.protocol,
                         &event.source,
-                        &error.to_string(),
+                        error.to_string(),
                         text.as_bytes(),
                     )
                 })),
@@ -406,7 +412,7 @@ fn is_passing(status: &Status) -> bool {
     codes.contains(&status.code())
 }
 
-fn whole_letter(protocol: &str, message: &Message, reason: &str) -> DeadLetter {
+fn whole_letter(protocol: &str, message: &Message, reason: impl Into<Text>) -> DeadLetter {
     let bytes = message.over.unwrap_or(message.payload.len() as u64);
     DeadLetter::cut_short(protocol, &message.topic, reason, (&message.payload, bytes))
 }

@@ -1,7 +1,7 @@
 //! Events in: checked one by one, made durable together.
 
 use super::alarms::{Alarms, is_denied};
-use super::notes;
+use super::{check_resident, notes};
 use crate::IngestApi;
 use crate::feeds::{for_flight, ingested};
 use access::{Area, Caller};
@@ -13,11 +13,13 @@ use config::Limits;
 use formats::envelope::add_doubt;
 use futures::stream::{BoxStream, StreamExt as _};
 use handlers::limits::byte_budget::{SMALL_BYTES, Taken};
+use handlers::trace_context::trace_parent;
 use http::HeaderMap;
 use metrics::{Stage, TraceParent};
 use proto::ErrorCode;
 use proto::SentEvents;
-use proto::hearth::{AppendResponse, Rejection};
+use proto::hearth::{AppendColumnsRequest, AppendColumnsResponse, AppendResponse, Rejection};
+use proto::hearth::{CorrectEventsRequest, CorrectEventsResponse};
 use proto::json::event as event_json;
 use proto::sent_events::events_server::Events;
 use registers::DeadLetter;
@@ -49,6 +51,14 @@ impl Events for EventsService {
         admitted.commit(&self.0, parent).await.map(Response::new)
     }
 
+    async fn append_columns(
+        &self,
+        request: Request<AppendColumnsRequest>,
+    ) -> Result<Response<AppendColumnsResponse>, Status> {
+        let parent = trace_parent(request.metadata().as_ref());
+        super::columns::append(&self.0, request.get_ref(), parent).await.map(Response::new)
+    }
+
     type StreamStream = BoxStream<'static, Result<AppendResponse, Status>>;
 
     async fn stream(
@@ -78,6 +88,13 @@ impl Events for EventsService {
             })
             .buffered(STREAM_IN_FLIGHT);
         Ok(Response::new(answers.boxed()))
+    }
+
+    async fn correct(
+        &self,
+        request: Request<CorrectEventsRequest>,
+    ) -> Result<Response<CorrectEventsResponse>, Status> {
+        super::corrections::correct(&self.0, request).await.map(Response::new)
     }
 }
 
@@ -237,7 +254,7 @@ pub(super) fn note_unreadable(
 }
 
 /// A batch that was checked and has its room on the way into the log.
-struct Admitted {
+pub(super) struct Admitted {
     begun: Instant,
     request_id: String,
     checked: Checked,
@@ -266,7 +283,7 @@ async fn admit_sent(api: &IngestApi, mut sent: SentEvents, door: Door) -> Result
     admit(api, (begun, request_id), checked, door).await
 }
 
-async fn admit(
+pub(super) async fn admit(
     api: &IngestApi,
     (begun, request_id): (Instant, String),
     checked: Checked,
@@ -287,7 +304,7 @@ async fn admit(
 }
 
 impl Admitted {
-    async fn commit(
+    pub(super) async fn commit(
         self,
         api: &IngestApi,
         caller: Option<TraceParent>,
@@ -364,7 +381,7 @@ fn count_visible(api: &IngestApi, begun: Instant, log_index: u64, events: u32) {
 }
 
 /// What is left of a batch.
-struct Checked {
+pub(super) struct Checked {
     /// The command for the good events; nothing where there are none.
     command: Option<Vec<u8>>,
     /// Some of them may be a hazard: they wait behind nothing.
@@ -379,15 +396,24 @@ struct Checked {
 }
 
 /// Looks nothing up for a caller of the whole district.
-fn may_send(api: &IngestApi, caller: &Caller, alarms: &Alarms, event: &EventRef<'_>) -> bool {
+pub(super) fn may_send(
+    api: &IngestApi,
+    caller: &Caller,
+    alarms: &Alarms,
+    event: &EventRef<'_>,
+) -> bool {
     if caller.area == Area::Whole {
         return true;
     }
-    covers_device(&api.replica.machine().read(), caller, event.device_id, alarms.is_alarm(event))
+    let state = api.replica.machine().read();
+    let kinds = state.features().kinds();
+    // The keys of a record may be of any region.
+    kinds.find(event.kind).is_none_or(|kind| kinds.fields(kind).is_none())
+        && covers_device(&state, caller, event.device_id, alarms.is_alarm(event))
 }
 
 /// From the message straight to the bytes of the log.
-fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked {
+pub(super) fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked {
     let alarms = Alarms::new(api);
     let mut remarks = notes::on_samples(api, &events);
     let check = api.replica.machine().event_check().among(&events);
@@ -396,12 +422,15 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
         event.attributes.retain(|(name, value)| !is_denied(name, value));
         let as_sent = (event.value, event.unit);
         let reason = match check.settle(event, alarms.now_us) {
-            Ok(()) if may_send(api, &caller, &alarms, event) => continue,
+            Ok(()) if may_send(api, &caller, &alarms, event) => {
+                let Err(why) = check_resident(api, &check, event) else { continue };
+                why
+            }
             Ok(()) => {
                 api.audit.add_refusal(&caller, "events");
-                outside(&caller, &format!("device {}", event.device_id))
+                outside(&caller, &format!("device {}", event.device_id)).into()
             }
-            Err(error) => error.to_string(),
+            Err(error) => formats::event_refused(&error),
         };
         (event.value, event.unit) = as_sent;
         invalid.push((position, reason));
@@ -415,7 +444,7 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
                 alarm
                     .attributes
                     .retain(|name, _| [marks::RECEIVED, marks::DOUBT].contains(&name.as_str()));
-                add_doubt(&mut alarm, "its sender works in another region");
+                add_doubt(&mut alarm, marks::doubts::OTHER_REGION);
             }
             if rescued.is_empty() {
                 remarks
@@ -430,7 +459,7 @@ fn check(mut events: Vec<EventRef<'_>>, api: &IngestApi, door: Door) -> Checked 
             let letter = DeadLetter::new(door.as_str(), event.source, &reason, text.as_bytes());
             api.dead_letters.push(letter);
         }
-        rejected.push(Rejection { position: position as u32, reason });
+        rejected.push(Rejection { position: position as u32, reason: reason.to_string() });
     }
     let mut events = replaced(events, &rescued, &rejected);
     let too_old =
@@ -467,9 +496,4 @@ fn replaced<'a>(
         rejected.next_if(|each| each.position + 1 == next).is_none()
     });
     events
-}
-
-/// The sampled trace that a request says it belongs to.
-pub(crate) fn trace_parent(headers: &HeaderMap) -> Option<TraceParent> {
-    TraceParent::parse(headers.get("traceparent")?.to_str().ok()?)
 }

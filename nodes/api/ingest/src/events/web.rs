@@ -95,7 +95,8 @@ pub(crate) async fn events(
     {
         return refuse(&refusal(first.reason.clone()).await);
     }
-    let appended = append_posted(&api, events, super::service::trace_parent(headers)).await;
+    let appended =
+        append_posted(&api, events, handlers::trace_context::trace_parent(headers)).await;
     match report(&api, unreadable).await.and(appended) {
         Ok(answer) => axum::Json(accepted(answer, &positions, bad)).into_response(),
         Err(status) => refuse(&status),

@@ -1,6 +1,7 @@
 //! One device: its page, and what an installer changes. A change is a correction, with a receipt.
 
 use crate::IngestApi;
+use crate::change_texts;
 use crate::imports::{correction, detached};
 use authorization::caller::{check_sees, current};
 use authorization::protection::{Consent, describe, would_uncover};
@@ -11,14 +12,14 @@ use schema::{EntityKind, civil};
 use state::State;
 use state::protection::{Coverage, rules_after};
 use std::sync::Arc;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const PEOPLE_MAX: usize = 20;
 /// 2099-12-31.
 const LAST_DAY: i32 = 47_481;
 
 fn unknown() -> Status {
-    Status::not_found("there is no such device")
+    proto::status(Code::NotFound, change_texts::device_not_found())
 }
 
 pub(super) fn get(state: &State, id: &str) -> Result<DevicePage, Status> {
@@ -55,7 +56,7 @@ fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str
         let home =
             state.homes().dwelling_of_resident(resident).filter(|_| state.lives_here(resident));
         let home = home.ok_or_else(|| {
-            Status::failed_precondition("this resident has no home in the district")
+            proto::status(Code::FailedPrecondition, change_texts::resident_homeless())
         })?;
         // A NULL would let the value of an imported list come forward again.
         let over = |column, cell| {
@@ -76,7 +77,7 @@ fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str
     }
     match (is_new, is_known) {
         (true, true) => {
-            return Err(Status::already_exists("a device with this number is registered already"));
+            return Err(proto::status(Code::AlreadyExists, change_texts::device_exists()));
         }
         (false, false) => return Err(unknown()),
         (true, false) => values.push(("installed", Cell::Time(state.clock_us()))),
@@ -85,9 +86,7 @@ fn values(state: &State, request: &SetDeviceRequest) -> Result<Vec<(&'static str
     if (resident.is_empty() && (*is_new || *is_worn))
         || kind.as_ref().map_or(*is_new, |it| it.trim().is_empty())
     {
-        return Err(Status::invalid_argument(
-            "a device needs its kind, and a resident in whose home it is",
-        ));
+        return Err(proto::status(Code::InvalidArgument, change_texts::device_incomplete()));
     }
     let table = handlers::stored_rows::table("device")?;
     for (column, text) in [("kind", kind), ("model", model), ("room", room), ("health", health)] {

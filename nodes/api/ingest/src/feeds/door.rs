@@ -6,16 +6,15 @@ use crate::IngestApi;
 use crate::imports::load_coverage::{self, Load};
 use access::Area;
 use authorization::caller::{anybody, current, within};
-use authorization::status::from_raft;
+use authorization::reading::catch_up;
 use authorization::write_scope::rows::{check_feed, check_feed_row, sees_row};
 use formats::lines::NOT_UTF8;
 use formats::{FeedLines, FeedReading, KeyChecks, check_keys};
 use proto::hearth::Rejection;
-use raft::ReadLevel;
 use registers::feeds::FeedSpec;
 use registers::imports::{Operation, Outcome, Step};
 use registers::{DeadLetter, Fed, ToldRow};
-use replica::reading::reach_level;
+use schema::Text;
 use schema::table::{Cell, Table};
 use state::{Command, Reply};
 use std::sync::Arc;
@@ -170,18 +169,15 @@ async fn read_lines(
     api: &IngestApi,
     declared: &Declared,
     lines: &[&[u8]],
-) -> Result<(&'static Table, Vec<Result<ToldRow, String>>), Status> {
+) -> Result<(&'static Table, Vec<Result<ToldRow, Text>>), Status> {
     let (spec, mut feed) = (&declared.0, parser(api, declared)?);
     let table = feed.table();
     let standing = |key: &[Cell]| standing_since(api, table, key);
     let read = |line: &&[u8]| {
-        let text = std::str::from_utf8(line).map_err(|_| NOT_UTF8.to_owned());
+        let text = std::str::from_utf8(line).map_err(|_| Text::from(NOT_UTF8));
         text.and_then(|line| feed.read(line, &standing))
     };
-    let mut rows: Vec<Result<ToldRow, String>> = lines.iter().map(read).collect();
-    if rows.iter().flatten().any(|told| table.has_added_cells(&told.row.row)) {
-        await_added_columns(api, table).await?;
-    }
+    let mut rows: Vec<Result<ToldRow, Text>> = lines.iter().map(read).collect();
     reject_outside(api, spec, &mut rows);
     refuse_others(api, (spec.feed.as_str(), table), &mut rows).await?;
     Ok((table, rows))
@@ -191,7 +187,7 @@ async fn read_lines(
 async fn commit_lines(
     api: &IngestApi,
     (feed, table): (&str, &'static Table),
-    (lines, rows): (&[&[u8]], Vec<Result<ToldRow, String>>),
+    (lines, rows): (&[&[u8]], Vec<Result<ToldRow, Text>>),
     letters: usize,
     import: u64,
 ) -> Result<Answer, Status> {
@@ -213,7 +209,9 @@ async fn commit_lines(
                     batch.bytes += letter.payload.len() + letter.reason.len();
                     batch.letters.push(letter);
                 }
-                answer.rejected.push(Rejection { position: position as u32, reason });
+                answer
+                    .rejected
+                    .push(Rejection { position: position as u32, reason: reason.to_string() });
             }
         }
         if batch.is_full() {
@@ -229,14 +227,8 @@ async fn commit_lines(
     Ok(answer)
 }
 
-/// Waits until every node knows the columns that were added to a register.
-pub(super) async fn await_added_columns(api: &IngestApi, table: &Table) -> Result<(), Status> {
-    let agreed = api.replica.until_level(|level| level.knows_all_of(table));
-    agreed.await.map_err(|error| from_raft(&error))
-}
-
 /// Rejects the rows outside the caller's regions one by one, so that the others are taken.
-fn reject_outside(api: &IngestApi, spec: &FeedSpec, rows: &mut [Result<ToldRow, String>]) {
+fn reject_outside(api: &IngestApi, spec: &FeedSpec, rows: &mut [Result<ToldRow, Text>]) {
     let caller = current();
     if caller.area == Area::Whole {
         return;
@@ -246,7 +238,7 @@ fn reject_outside(api: &IngestApi, spec: &FeedSpec, rows: &mut [Result<ToldRow, 
         let checked = check_feed_row(&api.replica.machine().read(), &caller, spec, sent);
         if let Err(reason) = checked {
             api.audit.add_refusal(&caller, &format!("rows of feed {}", spec.feed));
-            *row = Err(reason);
+            *row = Err(reason.into());
         }
     }
 }
@@ -261,7 +253,7 @@ async fn declared(api: &IngestApi, feed: &str) -> Result<Declared, Status> {
     if let Some(declared) = here(api) {
         return Ok(declared);
     }
-    reach_level(&api.replica, ReadLevel::Linearizable).await.map_err(|error| from_raft(&error))?;
+    catch_up(&api.replica).await?;
     here(api).ok_or_else(|| {
         let name: String = feed.chars().take(64).collect();
         Status::not_found(format!("no feed {name:?}: declare it with `hearth feed push FILE`"))

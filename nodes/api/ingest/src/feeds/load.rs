@@ -1,6 +1,5 @@
 //! Bulk loads over Flight. A department's rows become rows of its own feeds. Absent columns keep their values.
 
-use super::door::await_added_columns;
 use crate::IngestApi;
 use authorization::caller::current;
 use authorization::status::from_raft;
@@ -94,9 +93,6 @@ async fn load_into_feeds(
         check_columns(table, &cells, &feeds, owned)?;
         let row = FeedRow { seq: 0, time_us: time_of(table, &cells, now_us)?, row };
         sent.push(ToldRow { row, said: columns, gone: false });
-    }
-    if sent.iter().any(|each| table.has_added_cells(&each.row.row)) {
-        await_added_columns(api, table).await?;
     }
     for spec in feeds {
         let (feed, mut rows) = (spec.feed.clone(), sent.clone());

@@ -18,7 +18,7 @@ const RECORDED_WITHIN: Duration = Duration::from_secs(10);
 /// Differs whenever a row comes, or by the feed's declaration.
 const OF_THE_ENTRY: [&str; 2] = ["src_dept", "log_index"];
 
-type Read = Result<ToldRow, String>;
+type Read = Result<ToldRow, schema::Text>;
 
 /// Refuses those that are other rows than the ones that had their numbers.
 pub(super) async fn refuse_others(
@@ -52,7 +52,7 @@ pub(super) async fn refuse_others(
             if !standing.iter().any(|stood| is_same(table, stood, row))
                 && let Some(told) = rows.get_mut(*at)
             {
-                *told = Err(other_row(told, &format!("the next free number is {next}")));
+                *told = Err(other_row(told, &format!("the next free number is {next}")).into());
             }
         }
     }
@@ -69,7 +69,7 @@ fn refuse_within(rows: &mut [Read]) {
                 met.insert(row.seq, (row.time_us, row.row.clone()));
             }
             Some((time_us, first)) if *time_us == row.time_us && *first == row.row => {}
-            Some(_) => *told = Err(other_row(told, "a number is of one row alone")),
+            Some(_) => *told = Err(other_row(told, "a number is of one row alone").into()),
         }
     }
 }

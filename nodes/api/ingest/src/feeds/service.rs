@@ -4,7 +4,7 @@ use super::door::answer_load;
 use super::table::feed_rows;
 use super::{codes, devices, references, site};
 use crate::IngestApi;
-use authorization::status::from_raft;
+use authorization::reading::catch_up;
 use formats::FeedReading;
 use handlers::paging;
 use handlers::paging::Page;
@@ -14,9 +14,7 @@ use proto::hearth::{
     FindUnknownKeysResponse, ListCodesRequest, ListCodesResponse, ListDeadLettersRequest,
     ListDeadLettersResponse, ListFeedsRequest, ListFeedsResponse, PushFeedRequest,
 };
-use raft::ReadLevel;
 use registers::feeds::{Feed, FeedSpec, READING_BYTES_MAX};
-use replica::reading::reach_level;
 use state::Command;
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
@@ -41,8 +39,7 @@ impl FeedsService {
 
     /// Keeps it where it is another than before. A declaration without it takes it back.
     async fn keep_reading(&self, feed: &str, reading: String) -> Result<(), Status> {
-        let reached = reach_level(&self.0.replica, ReadLevel::Linearizable).await;
-        reached.map_err(|error| from_raft(&error))?;
+        catch_up(&self.0.replica).await?;
         if *self.kept_reading(feed) == *reading {
             return Ok(());
         }
@@ -50,8 +47,7 @@ impl FeedsService {
     }
 
     async fn listed(&self, name: &str) -> Result<Vec<FeedStatus>, Status> {
-        let reached = reach_level(&self.0.replica, ReadLevel::Linearizable).await;
-        reached.map_err(|error| from_raft(&error))?;
+        catch_up(&self.0.replica).await?;
         let declared = |name: &str| {
             let state = self.0.replica.machine().read();
             let spec = state.registers().feeds.get(name).map(|feed| Arc::clone(&feed.spec));
@@ -114,6 +110,7 @@ impl Feeds for FeedsService {
     handlers::forward! {
         feeds(api, request);
         change_site => site::change(api, request).await,
+        declare_columns => site::declare_columns(api, request).await,
         get_site => site::list(api).await,
         get_device after Linearizable => super::device::get(&api.replica.machine().read(), &request.device_id),
         set_device after Linearizable => super::device::set(api, request).await,
@@ -180,8 +177,7 @@ impl Feeds for FeedsService {
         if keys.len() > KEYS_MAX {
             return Err(Status::invalid_argument(format!("a request may hold {KEYS_MAX} keys")));
         }
-        let reached = reach_level(&self.0.replica, ReadLevel::Linearizable).await;
-        reached.map_err(|error| from_raft(&error))?;
+        catch_up(&self.0.replica).await?;
         let keys = references::unknown_keys(&self.0, table, keys);
         Ok(Response::new(FindUnknownKeysResponse { keys }))
     }
@@ -200,8 +196,7 @@ impl Feeds for FeedsService {
     ) -> Result<Response<ListDeadLettersResponse>, Status> {
         let ListDeadLettersRequest { limit, door, behind } = request.into_inner();
         let before = paging::number_cursor::<u64>(&behind)?.unwrap_or(u64::MAX);
-        let reached = reach_level(&self.0.replica, ReadLevel::Linearizable).await;
-        reached.map_err(|error| from_raft(&error))?;
+        catch_up(&self.0.replica).await?;
         let state = self.0.replica.machine().read();
         let letters = &state.registers().dead_letters;
         let found = letters.newest().filter(|(number, kept)| {

@@ -2,11 +2,12 @@
 
 use authorization::Api;
 use authorization::caller::current;
-use authorization::status::from_raft;
-use proto::hearth::{ChangeSiteRequest, SiteDeclarations};
-use raft::ReadLevel;
-use replica::reading::reach_level;
-use schema::site::{Change, Site, SiteColumn, SiteTable, parse_word, word_of};
+use authorization::reading::catch_up;
+use authorization::status::{from_raft, from_refusal};
+use proto::hearth::{ChangeSiteRequest, DeclareColumnsRequest, SiteDeclarations};
+use schema::site::{
+    COLUMNS_MAX, Change, Site, SiteColumn, SiteTable, ValueType, parse_word, word_of,
+};
 use schema::{civil, dictionary};
 use state::Command;
 use std::sync::Arc;
@@ -18,13 +19,19 @@ const RECORDED_WITHIN: Duration = Duration::from_secs(3);
 const RESERVED: [&str; 9] =
     ["v_", "hearth", "duckdb_", "pg_", "sqlite_", "pragma_", "portrait", "sensor_event", "site_"];
 
+schema::messages! {
+    site_columns_wrong(most):
+        "give up to {most} columns to declare, all with one actor",
+        zh: "请给出至多 {most} 个要声明的列，且操作人须相同";
+}
+
 /// As this node knows it.
 pub(super) fn current_site(api: &Api) -> Arc<Site> {
     Arc::clone(api.replica.machine().read().rows().site())
 }
 
 pub async fn latest_site(api: &Api) -> Result<Arc<Site>, Status> {
-    reach_level(&api.replica, ReadLevel::Linearizable).await.map_err(|error| from_raft(&error))?;
+    catch_up(&api.replica).await?;
     Ok(current_site(api))
 }
 
@@ -42,8 +49,40 @@ pub(super) async fn change(
     list(api).await
 }
 
+/// A refused column is found before any is declared.
+pub(super) async fn declare_columns(
+    api: &Api,
+    DeclareColumnsRequest { columns }: DeclareColumnsRequest,
+) -> Result<SiteDeclarations, Status> {
+    let wrong = || proto::status(tonic::Code::InvalidArgument, site_columns_wrong(COLUMNS_MAX));
+    let actor = columns.first().map_or_default(|it| it.actor.clone());
+    if columns.len() > COLUMNS_MAX || columns.iter().any(|it| it.actor != actor) {
+        return Err(wrong());
+    }
+    let mut site = Arc::unwrap_or_clone(latest_site(api).await?);
+    let mut changes = Vec::new();
+    for request in columns {
+        let change = permitted(api, &site, request)?;
+        if !matches!(change, Change::Column { .. }) {
+            return Err(wrong());
+        }
+        let differs = api.replica.machine().read().registers().try_site_change(&mut site, &change);
+        if differs.map_err(from_refusal)? {
+            changes.push(change);
+        }
+        tokio::task::yield_now().await;
+    }
+    let actor = current().acts_as(&actor);
+    commit(api, changes, &actor).await?;
+    list(api).await
+}
+
 /// Returns when SQL on this node knows the changes.
 pub async fn commit(api: &Api, changes: Vec<Change>, actor: &str) -> Result<(), Status> {
+    let is_vector = |it: &Change| matches!(it, Change::Column { column, .. } if matches!(column.kind, ValueType::Vector(_)));
+    if changes.iter().any(is_vector) {
+        api.replica.until_upgraded().await.map_err(|error| from_raft(&error))?;
+    }
     let mut index = 0;
     for change in changes {
         let command = Command::ChangeSite { change: Box::new(change), actor: actor.to_owned() };
@@ -109,7 +148,7 @@ fn parse(site: &Site, request: ChangeSiteRequest) -> Result<Change, String> {
         if title.is_empty() { known.or(column.as_ref()).unwrap_or(&table).clone() } else { title };
     match column {
         Some(name) if about.is_empty() && key.is_empty() => {
-            let kind = parse_word(&value_type).map_err(|why| format!("type: {why}"))?;
+            let kind = value_type.parse::<ValueType>().map_err(|why| format!("type: {why}"))?;
             Ok(Change::Column { table, column: SiteColumn { name, title, kind, class, headings } })
         }
         None if value_type.is_empty() && headings.is_empty() => Ok(Change::Table {

@@ -2,6 +2,7 @@
 
 use super::base::Base;
 use super::lists::feed_name;
+use super::texts;
 use access::Caller;
 use authorization::write_scope::rows::{region_of, sees_row};
 use proto::hearth::AbsentRecord;
@@ -10,6 +11,7 @@ use registers::feeds::{Origin, Version, bit};
 use registers::imports::{List, MOVED};
 use registers::{FeedRow, FeedSpec, Registers, Rows, ToldRow};
 use resolution::Row;
+use schema::Text;
 use schema::site::{REGISTERS, register_of};
 use schema::table::{Cell, Table, decode_row, encode_row};
 use std::collections::BTreeMap;
@@ -362,11 +364,9 @@ impl Absent {
     }
 
     /// For a list that looks complete, and is not declared so.
-    pub(super) fn hint(&self) -> Option<String> {
+    pub(super) fn hint(&self) -> Option<Text> {
         let count = self.records.len();
-        (1..self.listed).contains(&count).then(|| {
-            format!("{count} of the earlier list are absent, and stay; --snapshot ends them")
-        })
+        (1..self.listed).contains(&count).then(|| texts::absent_stay(count))
     }
 
     /// Fills in the receipt, and returns whether to end them. An unread row could be any of them.

@@ -1,10 +1,11 @@
 //! Holds the applications of a ledger against their policies, since few ledgers say which conditions are met.
 
 use super::base::Base;
-use super::internal;
+use super::{internal, texts};
 use registers::Rows;
 use registers::feeds::bit;
 use resolution::Row;
+use schema::Text;
 use schema::table::{Cell, Table, decode_row, encode_row};
 use std::collections::BTreeMap;
 use tonic::Status;
@@ -16,7 +17,7 @@ pub(super) fn fill(
     stored: &Rows,
     table: &Table,
     rows: &mut [Row],
-) -> Result<Vec<String>, Status> {
+) -> Result<Vec<Text>, Status> {
     let [Some(matched), Some(missing), Some(paid)] =
         ["match", "missing", "paid_ts"].map(|it| table.position(it))
     else {
@@ -52,11 +53,9 @@ pub(super) fn fill(
         row.cells = encode_row(table.trimmed(&cells)).map_err(internal)?;
         row.columns |= bit(matched) | bit(missing);
     }
-    let note = |(what, count)| {
-        format!("{count} applications lack {what}; import the list again once it is there")
-    };
-    let without_text = unapproved.into_iter().map(|(policy, count)| {
-        format!("{count} applications lack an approved text of the policy {policy}; import the list again once it is there")
-    });
+    let note = |(what, count)| texts::applications_lack_fact(count, what);
+    let without_text = unapproved
+        .into_iter()
+        .map(|(policy, count)| texts::applications_lack_policy(count, policy));
     Ok(without_text.chain(gaps.into_iter().map(note)).collect())
 }

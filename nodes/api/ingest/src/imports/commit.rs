@@ -2,21 +2,20 @@
 
 use super::base::Base;
 use super::draft::Draft;
-use super::{Imported, internal, receipt};
+use super::{Imported, internal, receipt, texts};
 use crate::IngestApi;
 use authorization::caller::current;
+use authorization::reading::catch_up;
 use authorization::status::from_raft;
 use futures::StreamExt as _;
 use futures::stream::FuturesOrdered;
 use proto::hearth::{ImportReceipt, ImportResponse};
-use raft::ReadLevel;
 use registers::imports::{Operation, Outcome, Step};
-use replica::reading::reach_level;
 use state::{Command, Level, Reply};
 use std::time::Duration;
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, timeout_at};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// While sensors report, an event waits behind at most this many commands of an import.
 const IN_FLIGHT: usize = 1;
@@ -48,17 +47,12 @@ impl Progress {
 pub(super) type Drafter = Box<dyn FnMut(Base) -> Result<Option<Draft>, Status> + Send>;
 
 pub(super) fn busy() -> Status {
-    Status::resource_exhausted("other imports are running: try again later")
-}
-
-pub(super) async fn catch_up(api: &IngestApi) -> Result<(), Status> {
-    let reached = reach_level(&api.replica, ReadLevel::Linearizable).await;
-    reached.map(drop).map_err(|error| from_raft(&error))
+    proto::status(Code::ResourceExhausted, texts::imports_running())
 }
 
 pub(super) async fn await_turn(api: &IngestApi, deadline: Instant) -> Result<(), Status> {
     while Instant::now() < deadline {
-        catch_up(api).await?;
+        catch_up(&api.replica).await?;
         let holder = {
             let state = api.replica.machine().read();
             state.registers().imports.holder(state.clock_us())
@@ -85,7 +79,7 @@ pub(super) async fn run(
     is_check: bool,
     progress: &Progress,
 ) -> Result<Option<Imported>, Status> {
-    let agreed = api.replica.until_level(|level| level >= Level::V1).await;
+    let agreed = api.replica.until_level(Level::is_writable).await;
     agreed.map_err(|error| from_raft(&error))?;
     let (mut drafter, deadline) = (drafter, Instant::now() + TURN_WITHIN);
     let _turn = timeout_at(deadline, api.capacity.imports.acquire()).await.map_err(|_| busy())?;
@@ -153,9 +147,7 @@ pub(super) async fn write(
     progress: &Progress,
 ) -> Result<ImportReceipt, Status> {
     let stopped = |status: Status| {
-        let advice =
-            format!("import {id} was interrupted: repeat it, or run `hearth import undo {id}`");
-        Status::new(status.code(), format!("{}; {advice}", status.message()))
+        proto::status(status.code(), texts::import_interrupted(proto::text_of(&status), id))
     };
     let (total, mut pending, mut previous) = (operations.len(), FuturesOrdered::new(), None);
     let count_events = || (Instant::now(), api.replica.machine().read().events_total());

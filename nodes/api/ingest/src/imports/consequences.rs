@@ -2,7 +2,9 @@
 
 use super::base::{Base, sees};
 use super::draft::Draft;
+use super::note::{Note, NoteKind};
 use super::receipt::source_name;
+use super::texts;
 use proto::hearth::{Consequence, ConsequenceTotal, ImportReceipt};
 use recognition::SourceTable;
 use registers::{Follower, Registers, Rows};
@@ -152,10 +154,7 @@ pub(super) fn add(base: &Base, draft: &mut Draft) -> Result<(), Status> {
     (receipt.consequences, receipt.consequence_totals) =
         (found.consequences, found.consequence_totals);
     if hides_money {
-        draft.note(
-            "warning",
-            "whose money changes is not shown: that needs the data class sensitive",
-        );
+        draft.note(Note::of_import(NoteKind::Warning, texts::money_not_shown()));
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Corrections of a resident's record by hand. Each is a load of a few rows, so it has a receipt, its values have a
 //! provenance, and it can be undone. A list replaces a corrected value only when its own line changes.
 
-use super::commit::{Progress, catch_up, propose};
+use super::commit::{Progress, propose};
 use super::draft::{header, internal_feed, row_operations};
 use super::{commit, internal, invalid, receipt};
 use crate::IngestApi;
@@ -10,6 +10,7 @@ use authorization::api::now;
 use authorization::caller::{check_does_casework, check_sees, current, region_of};
 use authorization::enforcement::require_column;
 use authorization::protection::Consent;
+use authorization::reading::catch_up;
 use authorization::residents::open;
 use handlers::query::cell;
 use proto::hearth::{CorrectRequest, ImportReceipt, RecordField, ResidentRecord};
@@ -23,7 +24,7 @@ use schema::table::{Cell, ColumnType, Table, encode_row};
 use schema::{Class, civil, dictionary};
 use serde_json::Value;
 use state::State;
-use tonic::Status;
+use tonic::{Code, Status};
 
 pub(super) const REASON_CHARS_MAX: usize = 200;
 const VALUE_BYTES_MAX: usize = 300;
@@ -102,7 +103,7 @@ fn record(state: &State, resident: &str, class: Class) -> ResidentRecord {
 }
 
 pub async fn get(api: &IngestApi, resident: &str) -> Result<ResidentRecord, Status> {
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let (region, is_known) = {
         let state = api.replica.machine().read();
         let is_known = state.rows().has("resident", resident.as_bytes());
@@ -170,7 +171,8 @@ pub(super) fn feed_writes(
     if said == 0 {
         return Ok(operations);
     }
-    let row = FeedRow { seq: 0, time_us, row: encode_row(&cells).map_err(invalid)? };
+    let row =
+        FeedRow { seq: 0, time_us, row: encode_row(&cells).map_err(|it| invalid(it.to_string()))? };
     let feed = format!("{feed}.{}", table.name);
     operations.push(internal_feed(&feed, CORRECTION, table));
     operations.extend(row_operations(&feed, vec![ToldRow { row, said, gone: false }]));
@@ -198,7 +200,7 @@ fn withdraw_deaths(state: &State, resident: &str) -> Result<Vec<Operation>, Stat
             let row = FeedRow {
                 seq: newest.seq,
                 time_us: newest.time_us,
-                row: encode_row(&cells).map_err(invalid)?,
+                row: encode_row(&cells).map_err(|it| invalid(it.to_string()))?,
             };
             operations.extend(row_operations(
                 &feed.spec.feed,
@@ -219,7 +221,7 @@ fn operations(
     check_sees(state, resident)?;
     check_does_casework(state, &current())?;
     if !state.rows().has("resident", resident.as_bytes()) {
-        return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
+        return Err(proto::status(Code::NotFound, schema::text::shared::no_resident(resident)));
     }
     let (mut operations, mut unused) = (Vec::new(), request.values.clone());
     for (table, key, columns) in rows_of(state, resident) {
@@ -315,7 +317,7 @@ pub async fn set_row(
     let (table, now_us) = (handlers::stored_rows::table(table)?, now(api));
     let operations = row_writes(&api.replica.machine().read(), (table, key), values, now_us)?;
     store(api, operations, about, now_us).await?;
-    catch_up(api).await
+    catch_up(&api.replica).await
 }
 
 pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<ResidentRecord, Status> {
@@ -325,7 +327,7 @@ pub async fn correct(api: &IngestApi, request: &CorrectRequest) -> Result<Reside
             "give a value, and a reason of 1 to {REASON_CHARS_MAX} characters"
         )));
     }
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let now_us = now(api);
     // This also checks that the caller may correct the record at all.
     operations(&api.replica.machine().read(), request, now_us)?;

@@ -3,6 +3,8 @@
 use super::Imported;
 use super::base::Base;
 use super::consequences::Affected;
+use super::note::{Note, NoteKind};
+use super::texts;
 use access::Caller;
 use authorization::status::from_refusal;
 use registers::imports::{Header, Kind, Operation, Step, apply};
@@ -116,12 +118,12 @@ impl Draft {
         Ok(&self.registers)
     }
 
-    pub(super) fn note(&mut self, source: &str, text: &str) {
+    pub(super) fn note(&mut self, note: Note) {
         let notes = &mut self.result.notes;
         if notes.len() < NOTES_MAX {
-            notes.push(format!("{source:.200}: {:.600}", schema::identity::scrub(text)));
-        } else {
-            notes.resize(NOTES_MAX + 1, "further notes are left out".to_owned());
+            notes.push(note.scrubbed());
+        } else if notes.len() == NOTES_MAX {
+            notes.push(Note::of_import(NoteKind::Plain, texts::further_notes_left_out()));
         }
     }
 }

@@ -4,16 +4,18 @@ use super::base::Base;
 use super::commit::{Progress, run};
 use super::draft::Draft;
 use super::lists::Planned;
-use super::{Imported, invalid, lists, reading};
+use super::note::{self, Note, NoteKind};
+use super::{Imported, invalid, lists, reading, texts};
 use crate::IngestApi;
 use access::Area;
-use proto::hearth::{ImportColumn, ImportOptions, ImportPlan, ImportQuestion, ImportResponse};
+use proto::hearth::{ImportColumn, ImportOptions, ImportPlan, ImportResponse};
 use recognition::{Options, Plan, Recognised, SourceTable, Target};
 use registers::imports::{Kind, Operation};
+use schema::Text;
 use schema::event::TIME_MIN_US;
 use schema::site::Site;
 use std::collections::BTreeMap;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const TABLES_MAX: usize = 1_000;
 
@@ -56,7 +58,7 @@ struct Job {
     /// Those not read yet.
     files: Vec<(String, Vec<u8>)>,
     tables: Vec<SourceTable>,
-    skipped: Vec<String>,
+    skipped: Vec<Text>,
     options: ImportOptions,
     progress: Progress,
     has_sent_plans: bool,
@@ -88,7 +90,10 @@ impl Job {
             (Vec::new(), self.skipped.clone(), BTreeMap::new());
         for (table, recognised) in self.tables.iter_mut().zip(recognised) {
             let Some(mut plan) = recognised.plan else {
-                skipped.push(format!("{}: {}", table.name(), recognised.notes.join("; ")));
+                skipped.push(texts::table_not_planned(
+                    table.name(),
+                    Text::join(recognised.notes, "; "),
+                ));
                 continue;
             };
             if authorise(base, &mut plan)? && !table.is_correction() {
@@ -106,19 +111,19 @@ impl Job {
             planned.push(Planned { table, plan, time_us, may_be_complete });
         }
         if planned.is_empty() {
-            return Err(invalid(format!("there is nothing to import. {}", skipped.join("; "))));
+            return Err(invalid(texts::nothing_to_import(Text::join(skipped, "; "))));
         }
         let first: Vec<_> =
             kept.into_iter().map(|(name, toml)| Operation::KeepPlan { name, toml }).collect();
         let mut draft =
             lists::draft(base, (Kind::Files, &first), planned, &self.options, &self.progress)?;
         for line in skipped {
-            draft.note("skipped", &line);
+            draft.note(Note::of_import(NoteKind::Skipped, line));
         }
         if let Some(warning) =
             base.vault.warning().filter(|_| base.registers.identities.root().is_some())
         {
-            draft.note("warning", warning);
+            draft.note(Note::of_import(NoteKind::Warning, texts::vault_unprotected_note(warning)));
         }
         Ok(Some(draft))
     }
@@ -129,7 +134,7 @@ impl Job {
             (self.tables, self.skipped) = (contents.tables, contents.skipped);
         }
         if self.tables.len() > TABLES_MAX {
-            return Err(invalid(format!("an import has at most {TABLES_MAX} sheets")));
+            return Err(invalid(texts::too_many_sheets(TABLES_MAX)));
         }
         Ok(())
     }
@@ -148,11 +153,10 @@ impl Job {
 }
 
 fn message((table, recognised): (&SourceTable, &Recognised)) -> ImportPlan {
-    let questions = recognised.questions.iter().map(|it| ImportQuestion {
-        subject: it.key.clone(),
-        text: it.text.clone(),
-        choices: it.choices.clone(),
-    });
+    let questions = recognised
+        .questions
+        .iter()
+        .map(|it| note::question(it.key.clone(), &it.text, it.choices.clone()));
     ImportPlan {
         source: table.name(),
         rows: (table.rows.len() + table.rejected.len()) as u64,
@@ -193,11 +197,10 @@ fn authorise(base: &Base, plan: &mut Plan) -> Result<bool, Status> {
         return Ok(true);
     }
     let Some(kept) = kept.filter(|it| caller.may_send_feed(&it.name, &it.department)) else {
-        return Err(Status::permission_denied(format!(
-            "list {} is not among the feeds of {1}: a feed manager imports it, or its headings alone, once with \
-             --department {1}",
-            plan.name, caller.name
-        )));
+        return Err(proto::status(
+            Code::PermissionDenied,
+            texts::feed_not_allowed(&plan.name, &caller.name),
+        ));
     };
     let targets = |plan: &Plan| -> Vec<_> {
         let constants = plan.constants.iter().map(|it| it.target.clone());
@@ -210,10 +213,10 @@ fn authorise(base: &Base, plan: &mut Plan) -> Result<bool, Status> {
     let added = added.filter(|_| !caller.may_send_any_feed());
     if added.is_some() || (plan.kind, &plan.table) != (kept.kind, &kept.table) {
         let what = added.map_or_else(|| plan.kind.name().to_owned(), String::from);
-        return Err(Status::permission_denied(format!(
-            "list {} does not own {what}: leave it out, or have a feed manager import this file",
-            plan.name
-        )));
+        return Err(proto::status(
+            Code::PermissionDenied,
+            texts::column_not_owned(&plan.name, what),
+        ));
     }
     plan.department.clone_from(&kept.department);
     Ok(false)
@@ -231,15 +234,12 @@ fn effective_time(base: &Base, table: &mut SourceTable, given: &str) -> Result<i
         return Ok(time_us);
     }
     if !given.is_empty() || time_us.is_none_or(|it| it < base.now_us) {
-        return Err(invalid(format!(
-            "{}: {day:.32} is no recent day: give one like --day 2026-11-30",
-            table.name()
-        )));
+        return Err(invalid(texts::list_date_invalid(table.name(), format!("{day:.32}"))));
     }
     if table.day != table.month_end()
         || !base.zone.text(base.now_us).starts_with(day.get(..7).unwrap_or(day))
     {
-        table.notes.push(format!("it is dated {day}, and is taken as of today"));
+        table.notes.push(texts::list_dated_later(day));
     }
     table.day = None;
     Ok(today_us)

@@ -1,13 +1,14 @@
 //! A stay in hospital, a return, a move and a death, each as one step. The first two are absences, and the others
 //! corrections. Tasks and visits follow from those.
 
-use super::commit::catch_up;
 use super::correction::{REASON_CHARS_MAX, parse, row_writes, store};
 use super::invalid;
 use super::relocation::{self, Destination, Relocation};
 use crate::IngestApi;
+use crate::change_texts;
 use authorization::api::now;
 use authorization::caller::{check_does_casework, check_sees, current};
+use authorization::reading::catch_up;
 use handlers::stored_rows::table;
 use handlers::{query, sent};
 use proto::hearth::{ChangedDevice, LifeChange, RecordChangeRequest};
@@ -19,7 +20,7 @@ use schema::words;
 use serde::{Deserialize, Serialize};
 use state::{DeskStep, State};
 use std::collections::BTreeSet;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const DEVICES_MAX: usize = 200;
 
@@ -71,7 +72,7 @@ impl<'a> Home<'a> {
         check_sees(state, resident)?;
         check_does_casework(state, &current())?;
         if !state.rows().has("resident", resident.as_bytes()) {
-            return Err(Status::not_found(format!("no resident \"{resident:.64}\"")));
+            return Err(proto::status(Code::NotFound, schema::text::shared::no_resident(resident)));
         }
         let dwelling = state.homes().dwelling_of_resident(resident);
         let mut all = dwelling.map_or_default(|it| state.homes().residents_of_dwelling(it));
@@ -128,17 +129,18 @@ impl<'a> Home<'a> {
         let is_moved =
             |id: &String| devices.iter().any(|it| it.device_id == *id && it.fate == "moves");
         if let Some(id) = request.devices.iter().find(|it| !is_moved(it)) {
-            return Err(invalid(format!(
-                "device {id:.64} is not in this home, or belongs to somebody who stays"
-            )));
+            return Err(proto::status(
+                Code::InvalidArgument,
+                change_texts::move_takes_other_device(format!("{id:.64}")),
+            ));
         }
         let is_left = |it: &&ChangedDevice| it.is_optional && it.fate != "moves";
         let left = devices.iter().filter(is_left).filter(|_| !request.address.is_empty()).count();
         if !request.check && !request.rest_stays && self.staying.len() + left > 0 {
-            return Err(Status::failed_precondition(format!(
-                "say who and what goes along, or that the rest stays: {} housemates and {left} devices are not named",
-                self.staying.len()
-            )));
+            return Err(proto::status(
+                Code::FailedPrecondition,
+                change_texts::move_leaves_rest(self.staying.len(), left),
+            ));
         }
         Ok(())
     }
@@ -159,14 +161,14 @@ fn death(
     let born = query::cell(state, "resident", resident, "birth_ym");
     let born = born.as_text().and_then(|it| Day::of_text(&format!("{it}-01")));
     if born.is_some_and(|it| i64::from(day) < it.days()) {
-        return Err(invalid("the day of death is before the birth"));
+        return Err(proto::status(Code::InvalidArgument, change_texts::death_day_before_birth()));
     }
     if state.population().is_alive(resident) {
         Ok(vec![("status", value("status", "deceased")?), ("death_date", Cell::Date(day))])
     } else if request.day.is_empty() || state.population().died(resident) == Some(day) {
         Ok(Vec::new())
     } else {
-        Err(Status::failed_precondition("another day of death is recorded: correct the record"))
+        Err(proto::status(Code::FailedPrecondition, change_texts::other_death_day()))
     }
 }
 
@@ -203,17 +205,21 @@ impl Plan {
     ) -> Result<(), Status> {
         let (homes, clock_us) = (state.homes(), state.clock_us());
         if change != Change::Death && !state.population().is_alive(person) {
-            return Err(Status::failed_precondition("this person is recorded as dead"));
+            return Err(proto::status(Code::FailedPrecondition, change_texts::person_is_dead()));
         }
         let steps = match change {
             Change::Hospital | Change::Return if !state.lives_here(person) => {
-                return Err(Status::failed_precondition(
-                    "this person has left the district: record a move to their address",
+                return Err(proto::status(
+                    Code::FailedPrecondition,
+                    change_texts::person_has_left(),
                 ));
             }
             Change::Hospital => vec![hospital(state, &request.day)?],
             Change::Return if !homes.is_away(person, clock_us) => {
-                return Err(Status::failed_precondition("this person is not recorded as away"));
+                return Err(proto::status(
+                    Code::FailedPrecondition,
+                    change_texts::person_not_away(),
+                ));
             }
             Change::Return => vec![AbsenceStep::End { id: String::new() }],
             Change::Move => Vec::new(),
@@ -257,8 +263,9 @@ fn plan(
         if is_there(to) {
             let living = state.population().living(&request.resident_key);
             if !request.living.is_empty() && living != Some(&request.living) {
-                return Err(Status::failed_precondition(
-                    "this is their home already: correct the record",
+                return Err(proto::status(
+                    Code::FailedPrecondition,
+                    change_texts::move_to_own_home(),
                 ));
             }
         } else {
@@ -287,7 +294,7 @@ fn plan(
 
 pub async fn record(api: &IngestApi, request: &RecordChangeRequest) -> Result<LifeChange, Status> {
     let (change, resident) = (Change::of(request)?, request.resident_key.as_str());
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     check_sees(&api.replica.machine().read(), resident)?;
     let to = match request.address.trim() {
         "" if change == Change::Move && !request.check => {
@@ -320,6 +327,6 @@ pub async fn record(api: &IngestApi, request: &RecordChangeRequest) -> Result<Li
     for (resident, step) in absences {
         sent::commit(api, DeskStep::Absence { resident, actor: sent::actor("")?, step }).await?;
     }
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     Ok(answer)
 }

@@ -4,8 +4,9 @@ use super::absent::Snapshot;
 use super::base::Base;
 use super::commit::Progress;
 use super::draft::{Draft, TEN_YEARS_H, batches, row_operations};
+use super::note::{self, Note, NoteKind, RowRemark};
 use super::receipt::source_name;
-use super::{absent, applications, consequences, coverage, internal, invalid, review};
+use super::{absent, applications, consequences, coverage, internal, invalid, review, texts};
 use access::Area;
 use authorization::write_scope::outside;
 use authorization::write_scope::rows::check_row;
@@ -16,9 +17,10 @@ use registers::identities::SealedIdentity;
 use registers::imports::{Kind, List, Operation, PLACES};
 use registers::{FeedRow, FeedSpec, Rows, ToldRow};
 use resolution::{Resolved, Row, TableRows};
+use schema::Text;
 use schema::table::{Table, decode_row, encode_row};
 use std::collections::{BTreeMap, BTreeSet};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// A monthly list is stale after 45 days. The other feeds of a plan change only now and then.
 const MONTHLY_H: u32 = 45 * 24;
@@ -71,7 +73,7 @@ pub(super) fn draft(
             consequences::note_lines(base, &mut builder.draft, list.table, resolved);
             let strays = builder.add_rows(list, resolved)?;
             is_inside &= strays.is_empty();
-            reject(list.table, &strays, &outside(&base.caller, "this row"));
+            reject(list.table, &strays, &row_outside(base));
         }
         if is_inside {
             review::hold(base, &mut builder.draft, &lists, &mut resolved)?;
@@ -88,7 +90,17 @@ pub(super) fn draft(
             return Ok(builder.draft);
         }
     }
-    Err(Status::permission_denied(outside(&base.caller, "much of this list")))
+    Err(proto::status(
+        Code::PermissionDenied,
+        texts::list_outside_area(
+            outside(&base.caller, "much of this list"),
+            base.caller.area.to_string(),
+        ),
+    ))
+}
+
+pub(super) fn row_outside(base: &Base) -> Text {
+    texts::row_outside_area(outside(&base.caller, "this row"), base.caller.area.to_string())
 }
 
 fn withdrawn_contacts(resolved: &[Resolved]) -> Vec<Vec<[String; 2]>> {
@@ -101,11 +113,11 @@ fn withdrawn_contacts(resolved: &[Resolved]) -> Vec<Vec<[String; 2]>> {
     batches(pairs.collect(), |pair| pair[0].len() + pair[1].len())
 }
 
-fn reject(table: &mut SourceTable, indexes: &BTreeSet<usize>, reason: &str) {
+fn reject(table: &mut SourceTable, indexes: &BTreeSet<usize>, reason: &Text) {
     let mut places = 0..;
     let rows = table.rows.extract_if(.., |_| places.next().is_some_and(|at| indexes.contains(&at)));
     let rejected =
-        rows.map(|row| RejectedRow { line: row.line, cells: row.cells, reason: reason.to_owned() });
+        rows.map(|row| RejectedRow { line: row.line, cells: row.cells, reason: reason.clone() });
     table.rejected.extend(rejected);
 }
 
@@ -125,7 +137,8 @@ impl Builder<'_> {
             for ((key, identity), is_confirmed) in changed.chain(confirmed) {
                 if !base.is_hidden(&key) && !base.registers.forgotten.has(&key) {
                     let stored = base.registers.identities.get(&key).filter(|_| is_confirmed);
-                    let entry = base.vault.seal(&key, &identity).map_err(invalid)?;
+                    let entry =
+                        base.vault.seal(&key, &identity).map_err(|it| invalid(it.to_string()))?;
                     sealed.insert(key, (stored.map(SealedIdentity::digest), entry));
                 }
             }
@@ -167,7 +180,7 @@ impl Builder<'_> {
                     &base.registers
                 };
                 for note in applications::fill(base, &stored.rows, table, &mut rows)? {
-                    self.draft.note(&source_name(&list.table.name()), &note);
+                    self.draft.note(Note::of_list(&source_name(&list.table.name()), note));
                 }
             }
             let mut fed = Vec::with_capacity(rows.len());
@@ -272,8 +285,8 @@ impl Builder<'_> {
             let line = &self.draft.header.lists[at];
             let has_ended_absent = line.absent > 0 && !line.needs_confirmation;
             if list.0.plan.is_part_of_month && coverage::is_dated(&list.0.plan) {
-                let note = "it has only a part of its month, which stays partial; import the last part with --months";
-                self.draft.note(&source_name(&list.0.table.name()), note);
+                let note = texts::month_stays_partial();
+                self.draft.note(Note::of_list(&source_name(&list.0.table.name()), note));
             }
             // A declared street may come with this import.
             let stored = if list.0.plan.covers.is_empty() {
@@ -311,27 +324,26 @@ impl Builder<'_> {
             }));
             rejected.sort_by_key(|row| row.line);
             for note in &table.notes {
-                self.draft.note(&source, note);
+                self.draft.note(Note::of_list(&source, note.clone()));
             }
-            let words =
-                resolved.new_words.iter().map(|((heading, word), meanings)| ImportQuestion {
-                    subject: format!("{}:{heading}:{word}", table.name()),
-                    text: format!("what does {word} mean in the column {heading}?"),
-                    choices: meanings.iter().copied().map(str::to_owned).collect(),
-                });
+            let words = resolved.new_words.iter().map(|((heading, word), meanings)| {
+                let subject = format!("{}:{heading}:{word}", table.name());
+                let choices = meanings.iter().copied().map(str::to_owned).collect();
+                note::question(subject, &texts::which_meaning(word, heading), choices)
+            });
             let known = &mut self.draft.result.receipt.new_words;
             let words = words.chain(registration_question(table, plan));
             known.extend(words.take(NEW_WORDS_MAX.saturating_sub(known.len())));
-            let warnings = resolved
-                .warnings
-                .iter()
-                .filter_map(|it| Some((table.rows.get(it.source)?.line, &it.reason)));
-            let reasons = rejected.iter().map(|it| (it.line, &it.reason));
-            for (what, remarks) in
-                [("rejected", reasons.collect::<Vec<_>>()), ("warning", warnings.collect())]
-            {
-                for note in grouped(what, &remarks, shown) {
-                    self.draft.note(&source, &note);
+            let warnings = resolved.warnings.iter().filter_map(|it| {
+                Some(RowRemark { line: table.rows.get(it.source)?.line, reason: &it.reason })
+            });
+            let reasons = rejected.iter().map(|it| RowRemark { line: it.line, reason: &it.reason });
+            for (kind, remarks) in [
+                (NoteKind::Rejected, reasons.collect::<Vec<_>>()),
+                (NoteKind::Warning, warnings.collect()),
+            ] {
+                for note in note::grouped(&source, kind, &remarks, shown) {
+                    self.draft.note(note);
                 }
             }
             self.draft.header.lists.push(List {
@@ -348,7 +360,7 @@ impl Builder<'_> {
                 // The workbook goes back to whoever wrote the list.
                 if !table.headings.iter().all(|it| it.is_ascii()) {
                     for row in &mut rejected {
-                        row.reason = bilingual(&row.reason);
+                        row.reason = note::bilingual(&row.reason);
                     }
                 }
                 returned.push(SourceTable { rejected, ..without_rows(table) });
@@ -389,7 +401,7 @@ impl Builder<'_> {
             });
             if !plan.snapshot {
                 if let Some(hint) = absent.hint() {
-                    self.draft.note(name, &hint);
+                    self.draft.note(Note::of_list(name, hint));
                 }
                 continue;
             }
@@ -403,11 +415,8 @@ impl Builder<'_> {
                 }
             }
             if absent.elsewhere > 0 {
-                let note = format!(
-                    "{} of the list are in places that these files do not cover, and stay",
-                    absent.elsewhere
-                );
-                self.draft.note(name, &note);
+                let note = texts::absent_elsewhere_stay(absent.elsewhere);
+                self.draft.note(Note::of_list(name, note));
             }
         }
         Ok(())
@@ -418,40 +427,9 @@ impl Builder<'_> {
 fn registration_question(table: &SourceTable, plan: &Plan) -> Option<ImportQuestion> {
     let is_asked = plan.is_registration_open
         && plan.may_give_registration(&format!("{} {}", table.title, table.file));
-    is_asked.then(|| ImportQuestion {
-        subject: format!("{}:registration", table.name()),
-        text: "is a person's community also their place of registration (户籍)?".to_owned(),
-        choices: vec!["community".to_owned(), "unknown".to_owned()],
-    })
-}
-
-fn bilingual(reason: &str) -> String {
-    let chinese = handlers::error_codes::in_chinese("imports", reason);
-    format!("{} / {reason}", chinese.as_deref().unwrap_or("此行无法导入"))
-}
-
-/// The notes for at most `shown` remarks. Where there are more, each reason is shown before any is repeated.
-fn grouped(what: &str, remarks: &[(u64, &String)], shown: usize) -> Vec<String> {
-    let note = |(line, reason): &(u64, &String)| format!("line {line}: {what}: {reason}");
-    if remarks.len() <= shown {
-        return remarks.iter().map(note).collect();
-    }
-    let mut groups: BTreeMap<String, (usize, usize)> = BTreeMap::new();
-    for (at, (_, reason)) in remarks.iter().enumerate() {
-        groups.entry(reason.replace(|it: char| it.is_ascii_digit(), "")).or_insert((at, 0)).1 += 1;
-    }
-    let firsts: BTreeMap<usize, usize> = groups.into_values().collect();
-    let mut notes = Vec::new();
-    for (at, count) in firsts.iter().take(shown) {
-        notes.push(note(&remarks[*at]));
-        notes
-            .extend((*count > 1).then(|| format!("{count} rows are like line {}", remarks[*at].0)));
-    }
-    notes.push(format!(
-        "{what}: {} more; --show-refused 0 lists them",
-        remarks.len() - firsts.len().min(shown)
-    ));
-    notes
+    let choices = vec!["community".to_owned(), "unknown".to_owned()];
+    let subject = format!("{}:registration", table.name());
+    is_asked.then(|| note::question(subject, &texts::which_registration(), choices))
 }
 
 pub(super) fn without_rows(table: &SourceTable) -> SourceTable {

@@ -2,12 +2,13 @@
 
 use super::absent::{Snapshot, of_site_load};
 use super::base::Base;
-use super::commit::{Progress, catch_up, propose, run, write};
+use super::commit::{Progress, propose, run, write};
 use super::draft::{Draft, header, row_operations};
 use super::{Imported, consequences, internal, invalid, load_coverage, reading, receipt};
 use crate::IngestApi;
 use access::Caller;
 use authorization::caller::current;
+use authorization::reading::catch_up;
 use authorization::write_scope::rows::check_feed;
 use proto::hearth::{
     AbsentRecord, BeginLoadRequest, FinishLoadRequest, ImportOptions, ImportReceipt,
@@ -36,7 +37,7 @@ pub(super) async fn begin(
     api: &IngestApi,
     request: BeginLoadRequest,
 ) -> Result<ImportReceipt, Status> {
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let list = new_list(api.replica.machine().read().registers(), &request)?;
     let snapshot = request.snapshot;
     let header = Header { lists: vec![list], ..header(Kind::Load { snapshot }, &current()) };
@@ -48,7 +49,7 @@ pub(super) async fn begin(
 
 /// A load that the current caller has begun.
 async fn own(api: &IngestApi, id: u64) -> Result<(Import, List), Status> {
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let import = receipt::find(&api.replica.machine().read().registers().imports, id)?.clone();
     let is_own =
         matches!(import.header.kind, Kind::Load { .. }) && import.header.actor == current().name;

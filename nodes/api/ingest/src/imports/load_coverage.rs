@@ -78,7 +78,7 @@ fn count_rows<'a>(
 pub(crate) fn of_request(
     api: &IngestApi,
     (load, table): (Load<'_>, &'static Table),
-    rows: &[Result<ToldRow, String>],
+    rows: &[Result<ToldRow, schema::Text>],
     rejected: &[ToldRow],
 ) -> Result<Vec<Operation>, Status> {
     if resolution::period_columns(table.name).is_empty() {

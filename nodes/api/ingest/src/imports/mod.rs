@@ -16,11 +16,13 @@ pub mod life_change;
 mod lists;
 pub mod load;
 pub(crate) mod load_coverage;
+mod note;
 mod reading;
 mod receipt;
 mod relocation;
 mod review;
 mod service;
+mod texts;
 mod unchanged;
 mod undo;
 
@@ -38,11 +40,11 @@ pub(crate) struct Imported {
     pub(crate) receipt: proto::hearth::ImportReceipt,
     /// Empty if no row was rejected.
     pub(crate) rejected_workbook: Vec<u8>,
-    pub(crate) notes: Vec<String>,
+    pub(crate) notes: Vec<note::Note>,
 }
 
-fn invalid(error: impl std::fmt::Display) -> tonic::Status {
-    tonic::Status::invalid_argument(format!("{error}"))
+fn invalid(text: impl Into<schema::Text>) -> tonic::Status {
+    proto::status(tonic::Code::InvalidArgument, text)
 }
 
 fn internal(error: impl std::fmt::Display) -> tonic::Status {

@@ -1,7 +1,9 @@
 //! Reads an import's files in a child process, and refuses what the node has no memory to import.
 
+use super::texts;
 use handlers::office_files;
 use recognition::{Contents, SourceTable};
+use schema::Text;
 use schema::site::{Site, SiteTable};
 use serde::{Deserialize, Serialize};
 use tonic::Status;
@@ -22,12 +24,12 @@ pub struct ReadTables {
 impl jobs::Job for ReadTables {
     const NAME: &'static str = "read-tables";
     /// The inner error is the memory that importing them would take.
-    type Output = Result<Result<Contents, u64>, String>;
+    type Output = Result<Result<Contents, u64>, Text>;
 
     fn run(self, files: Vec<Vec<u8>>) -> Self::Output {
         let (site, mut all) = (Site { tables: self.site }, Contents::default());
         for (name, bytes) in self.names.iter().zip(files) {
-            let contents = recognition::read(name, &bytes, &site).map_err(|it| it.to_string())?;
+            let contents = recognition::read(name, &bytes, &site).map_err(|it| it.text())?;
             all.tables.extend(contents.tables);
             all.skipped.extend(contents.skipped);
         }
@@ -66,7 +68,5 @@ fn excess(tables: &[SourceTable], spare_bytes: u64) -> Option<u64> {
 
 fn refusal(bytes: u64, spare_bytes: u64) -> Status {
     let (needed, spare) = (bytes >> 20, spare_bytes >> 20);
-    office_files::too_large(&format!(
-        "this import needs about {needed} MiB of memory, and the node can spare {spare}"
-    ))
+    office_files::too_large(texts::import_memory(needed, spare))
 }

@@ -1,11 +1,11 @@
 //! Receipts as messages, and who may see them.
 
-use super::commit::catch_up;
 use super::correction::is_correction;
 use super::draft::Draft;
 use crate::IngestApi;
 use access::{Area, Caller};
 use authorization::caller::current;
+use authorization::reading::catch_up;
 use authorization::status::from_refusal;
 use proto::hearth::{ImportReceipt, ImportedList, ImportedTable};
 use registers::imports::{Counts, Import, Imports, Kind, List, Phase, unknown};
@@ -27,7 +27,7 @@ pub(super) fn find(imports: &Imports, id: u64) -> Result<&Import, Status> {
 }
 
 pub(super) async fn read(api: &IngestApi, id: u64) -> Result<ImportReceipt, Status> {
-    catch_up(api).await?;
+    catch_up(&api.replica).await?;
     let state = api.replica.machine().read();
     Ok(message(id, find(&state.registers().imports, id)?, state.clock_us()))
 }

@@ -2,8 +2,9 @@
 
 use super::base::Base;
 use super::correction::{feed_writes, parse, row_writes};
-use super::{internal, invalid};
+use super::internal;
 use crate::IngestApi;
+use crate::change_texts;
 use authorization::caller::{current, sees};
 use handlers::query::cell;
 use handlers::stored_rows::table;
@@ -15,7 +16,7 @@ use schema::table::Cell;
 use schema::{civil, dictionary};
 use state::State;
 use std::collections::{BTreeMap, BTreeSet};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// Where people move to.
 pub(super) struct Destination {
@@ -54,7 +55,8 @@ pub(super) async fn destination(
     let base = Base::read(api, is_check).await?;
     let (resident, address) = (resident.to_owned(), address.to_owned());
     let found = tokio::task::spawn_blocking(move || {
-        let home = resolution::find_home(&base, &address, &resident).map_err(invalid)?;
+        let home = resolution::find_home(&base, &address, &resident)
+            .map_err(|why| proto::status(Code::InvalidArgument, why))?;
         let household = base.vault.pseudonym("h", &format!("{resident}|{}", base.now_us));
         Ok(Destination { home, household })
     });
@@ -77,9 +79,7 @@ pub(super) async fn check_is_no_move(
         AddressChange::Community => true,
     };
     if is_move {
-        return Err(Status::failed_precondition(
-            "this is another home: record a move (`hearth person move`), which asks who moves and what goes along",
-        ));
+        return Err(proto::status(Code::FailedPrecondition, change_texts::correction_is_move()));
     }
     Ok(())
 }
@@ -98,8 +98,8 @@ pub(super) async fn with_one_door(
     }
     let base = Base::read(api, true).await?;
     if let Some(dwelling) = base.registers.homes().dwelling_of_resident(&request.resident_key) {
-        let Door { address, unit, room } =
-            resolution::corrected_door(&base, dwelling, asked).map_err(invalid)?;
+        let Door { address, unit, room } = resolution::corrected_door(&base, dwelling, asked)
+            .map_err(|why| proto::status(Code::InvalidArgument, why))?;
         let values = FIELDS.into_iter().zip([address, unit, room]);
         request.values.extend(values.filter_map(|(field, it)| Some((field.to_owned(), it?))));
     }

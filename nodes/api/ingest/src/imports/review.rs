@@ -4,10 +4,10 @@ use super::base::{Base, sees};
 use super::commit::Progress;
 use super::draft::{Draft, batches};
 use super::lists::Planned;
+use super::note::Note;
 use super::receipt::source_name;
-use super::{internal, invalid, lists};
+use super::{internal, invalid, lists, texts};
 use access::{Area, Caller};
-use authorization::write_scope::outside;
 use proto::hearth::{
     DecideMatchRequest, DoubtfulMatch, ImportOptions, MatchCandidate, MergePeopleRequest,
 };
@@ -15,10 +15,11 @@ use recognition::{Field, Plan, SourceRow, SourceTable};
 use registers::Registers;
 use registers::imports::{Decision, HeldRow, Kind, List, Operation, REVIEWS_MAX, Review};
 use resolution::{Remark, Resolved};
+use schema::Text;
 use schema::identity::scrub;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// The held rows of one review.
 const HELD_BYTES_MAX: usize = 128 << 10;
@@ -69,12 +70,12 @@ pub(super) fn hold(
             review.rows.retain(|it| it.digest != sealed.digest);
             review.rows.push(sealed);
             let refusal = if imports.decisions.get(&doubt.id) == Some(&Decision::Dropped) {
-                Some("a reviewer has dropped this row".to_owned())
+                Some(texts::row_dropped_by_reviewer())
             } else if doubt.candidates.iter().any(|it| base.is_hidden(&it.key)) {
-                Some(outside(&base.caller, "this row"))
+                Some(lists::row_outside(base))
             } else {
                 let has_no_room = is_full || held_bytes(&review) > HELD_BYTES_MAX;
-                has_no_room.then(|| "the match is doubtful, and the review list is full".to_owned())
+                has_no_room.then(texts::review_list_full)
             };
             if let Some(reason) = refusal {
                 resolved.rejected.push(Remark { source: doubt.source, reason });
@@ -84,8 +85,8 @@ pub(super) fn hold(
             let shown: Vec<&str> = shown
                 .filter_map(|it| Some(row.cells.get(list.plan.field(it)?)?.as_str()))
                 .collect();
-            review.summary =
-                scrub(&format!("{} {:.200}: {}", doubt.subject, shown.join(" "), doubt.reason));
+            let person = scrub(&format!("{} {:.200}", doubt.subject, shown.join(" ")));
+            review.summary = texts::doubtful_row(person, &doubt.reason);
             review.candidates = doubt
                 .candidates
                 .iter()
@@ -115,14 +116,28 @@ pub(super) fn message(registers: &Registers, id: &str, review: &Review) -> Doubt
     let candidates = review.candidates.iter().map(|(key, probability, evidence)| {
         let key = registers.imports.survivor(key);
         let address = homes.dwelling_of_resident(key).and_then(|it| homes.address_of(it));
-        let columns = ["name_mask", "id_mask", "sex", "birth_ym"].into_iter();
-        let facts = columns
-            .filter_map(|it| registers.rows.text("resident", key, it))
-            .chain(address.as_deref());
-        let summary = facts.collect::<Vec<_>>().join(" ");
-        let (resident_key, probability, evidence) =
-            (key.to_owned(), *probability, evidence.clone());
-        MatchCandidate { resident_key, summary, probability, evidence, hidden: Vec::new() }
+        let fact = |column| {
+            let value = registers.rows.text("resident", key, column)?;
+            Some(if column == "sex" {
+                Text::label("resident", column, value)
+            } else {
+                value.into()
+            })
+        };
+        let facts = ["name_mask", "id_mask", "sex", "birth_ym"].into_iter().filter_map(fact);
+        let parts = |agrees: bool| {
+            let parts = resolution::evidence_parts(evidence).iter();
+            parts.filter(|it| resolution::is_agreement(it) == agrees).map(Text::encode).collect()
+        };
+        MatchCandidate {
+            resident_key: key.to_owned(),
+            summary: Text::join(facts.chain(address.as_deref().map(Text::from)), " ").encode(),
+            probability: *probability,
+            evidence: evidence.encode(),
+            agreements: parts(true),
+            differences: parts(false),
+            hidden: Vec::new(),
+        }
     });
     let (source, line) = review.rows.last().map_or_default(|it| (it.source.clone(), it.line));
     DoubtfulMatch {
@@ -130,7 +145,7 @@ pub(super) fn message(registers: &Registers, id: &str, review: &Review) -> Doubt
         import_id: review.import,
         source,
         line,
-        summary: review.summary.clone(),
+        summary: review.summary.encode(),
         candidates: candidates.collect(),
         hidden: Vec::new(),
     }
@@ -140,7 +155,7 @@ fn check_resident(base: &Base, key: &str) -> Result<(), Status> {
     if base.registers.rows.has("resident", key.as_bytes()) && !base.is_hidden(key) {
         return Ok(());
     }
-    Err(Status::not_found(format!("no resident has the key {:.64}", scrub(key))))
+    Err(proto::status(Code::NotFound, schema::text::shared::no_resident(&scrub(key))))
 }
 
 fn decision(
@@ -173,8 +188,9 @@ pub(super) fn decide(mut base: Base, request: &DecideMatchRequest) -> Result<Dra
         .reviews
         .remove(id)
         .filter(|it| is_visible(&base.registers, &base.caller, it));
-    let review =
-        review.ok_or_else(|| Status::not_found(format!("no match {id:.64} waits for review")))?;
+    let review = review.ok_or_else(|| {
+        proto::status(Code::NotFound, texts::match_not_waiting(format!("{id:.64}")))
+    })?;
     let decision = decision(&base, &review, request)?;
     base.registers.imports.decisions.insert(id.clone(), decision.clone());
     let mut opened = Vec::new();
@@ -204,7 +220,8 @@ pub(super) fn decide(mut base: Base, request: &DecideMatchRequest) -> Result<Dra
         &Progress::default(),
     )?;
     if request.action == "accept" && draft.header.lists.iter().all(|it| it.rejected > 0) {
-        return Err(Status::failed_precondition(draft.result.notes.join("; ")));
+        let notes = draft.result.notes.iter().map(Note::sentence);
+        return Err(proto::status(Code::FailedPrecondition, Text::join(notes, "; ")));
     }
     Ok(draft)
 }
@@ -225,7 +242,7 @@ pub(super) fn merge(base: &Base, request: &MergePeopleRequest) -> Result<Draft, 
         if joined.email.is_empty() {
             joined.email = other.email;
         }
-        let entry = base.vault.seal(&survivor, &joined).map_err(invalid)?;
+        let entry = base.vault.seal(&survivor, &joined).map_err(|it| invalid(it.to_string()))?;
         draft.operations.extend(base.identity_writes(vec![(None, entry)]));
     }
     let source = format!("{duplicate} into {survivor}");

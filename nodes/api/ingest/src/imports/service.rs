@@ -1,11 +1,13 @@
 //! The gRPC service of imports, and the HTTP route of their templates.
 
-use super::commit::{Drafter, Progress, TURN_WITHIN, busy, catch_up};
+use super::commit::{Drafter, Progress, TURN_WITHIN, busy};
 use super::files::{Input, import_asking, plan_message};
-use super::{Imported, UPLOAD_BYTES_MAX, commit, internal, invalid, load, receipt, review};
+use super::note::Note;
+use super::{Imported, UPLOAD_BYTES_MAX, commit, internal, invalid, load, receipt, review, texts};
 use crate::IngestApi;
 use authorization::caller::{check_sees, current, within};
 use authorization::protection::Consent;
+use authorization::reading::catch_up;
 use authorization::status::over_limit;
 use axum::extract::{Path, State};
 use axum::response::IntoResponse as _;
@@ -26,7 +28,7 @@ use tonic::{Request, Response, Status, Streaming};
 const FILES_MAX: usize = 256;
 const NAME_BYTES_MAX: usize = 1_024;
 const PART_BYTES: usize = 1 << 20;
-const NOTES_PER_PART: usize = 500;
+const NOTES_PER_PART: usize = 200;
 const PART_WITHIN: Duration = Duration::from_mins(1);
 const RECEIPTS_PER_PAGE: usize = 100;
 const MATCHES_PER_PAGE: usize = 1_000;
@@ -68,9 +70,10 @@ async fn receive(mut parts: Streaming<ImportRequest>) -> Result<(Input, ImportOp
         bytes += data.len();
         let count = files.len() + usize::from(!file.is_empty());
         if bytes > UPLOAD_BYTES_MAX || count > FILES_MAX || file.len() > NAME_BYTES_MAX {
-            return Err(invalid(format!(
-                "an import has at most {} MiB in {FILES_MAX} files, whose names have at most {NAME_BYTES_MAX} bytes",
-                UPLOAD_BYTES_MAX >> 20
+            return Err(invalid(texts::import_too_large(
+                UPLOAD_BYTES_MAX >> 20,
+                FILES_MAX,
+                NAME_BYTES_MAX,
             )));
         }
         // The child that reads the files holds a copy.
@@ -93,9 +96,11 @@ fn last_messages(Imported { receipt, rejected_workbook, notes }: Imported) -> Ve
         rejected_workbook: part.to_vec(),
         ..ImportResponse::default()
     };
-    let notes = notes
-        .chunks(NOTES_PER_PART)
-        .map(|it| ImportResponse { notes: it.to_vec(), ..ImportResponse::default() });
+    let notes = notes.chunks(NOTES_PER_PART).map(|it| ImportResponse {
+        notes: it.iter().map(|note| note.sentence().encode()).collect(),
+        remarks: it.iter().map(Note::remark).collect(),
+        ..ImportResponse::default()
+    });
     let last = ImportResponse { receipt: Some(receipt), ..ImportResponse::default() };
     rejected_workbook.chunks(PART_BYTES).map(part).chain(notes).chain([last]).collect()
 }
@@ -138,7 +143,7 @@ impl Imports for ImportsService {
     async fn list(&self, request: Request<ListImportsRequest>) -> Answer<ListImportsResponse> {
         let ListImportsRequest { id, limit, behind } = request.into_inner();
         let before = paging::number_cursor::<u64>(&behind)?.unwrap_or(u64::MAX);
-        catch_up(&self.0).await?;
+        catch_up(&self.0.replica).await?;
         let (state, caller) = (self.0.replica.machine().read(), current());
         let imports = &state.registers().imports;
         if id != 0 {
@@ -171,7 +176,7 @@ impl Imports for ImportsService {
         &self,
         _request: Request<ListImportPlansRequest>,
     ) -> Answer<ListImportPlansResponse> {
-        catch_up(&self.0).await?;
+        catch_up(&self.0.replica).await?;
         let plans = self.0.replica.machine().read().registers().imports.plans.clone().into_iter();
         let plans = plans.filter(|it| !it.0.starts_with(state::list_answers::PREFIX)).map(
             |(name, (_, toml))| {
@@ -187,7 +192,7 @@ impl Imports for ImportsService {
         request: Request<ListMatchesRequest>,
     ) -> Answer<ListMatchesResponse> {
         let ListMatchesRequest { limit, behind } = request.into_inner();
-        catch_up(&self.0).await?;
+        catch_up(&self.0.replica).await?;
         let (state, caller) = (self.0.replica.machine().read(), current());
         let registers = state.registers();
         let later = registers.imports.reviews.iter().filter(|it| *it.0 > behind);
@@ -207,7 +212,7 @@ impl Imports for ImportsService {
 
     async fn merge(&self, request: Request<MergePeopleRequest>) -> Answer<ImportReceipt> {
         let request = request.into_inner();
-        catch_up(&self.0).await?;
+        catch_up(&self.0.replica).await?;
         check_sees(&self.0.replica.machine().read(), &request.duplicate)?;
         self.run(Box::new(move |base| review::merge(&base, &request).map(Some))).await
     }

@@ -4,6 +4,7 @@
 //! is compared before they are written: here, and in `resolution`.
 
 use super::base::Base;
+use super::texts;
 use registers::Registers;
 use registers::feeds::{Origin, Version, bit, held_columns};
 use resolution::{Remark, Resolved, Row, TableRows};
@@ -187,10 +188,7 @@ pub(super) fn keep_corrections(base: &Base, plan: &str, resolved: &mut Resolved)
             };
             let names = table.columns.iter().enumerate().filter(|it| kept & bit(it.0) != 0);
             let names: Vec<_> = names.map(|it| format!("{}.{}", table.name, it.1.name)).collect();
-            let reason = format!(
-                "left out {}, since what staff have recorded later stays in force",
-                names.join(", ")
-            );
+            let reason = texts::recorded_values_stay(names.join(", "));
             warnings.push(Remark { source: *source, reason });
             let key = cells.first().and_then(Cell::as_text);
             mentioned.entry(table.name).or_default().extend(key.map(str::to_owned));

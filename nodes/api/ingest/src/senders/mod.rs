@@ -14,6 +14,7 @@ use crate::IngestApi;
 use crate::events::mqtt::Intake;
 use formats::payload::Reader;
 use parking_lot::Mutex;
+use schema::Text;
 use settings::{Settings, Transport};
 use sources::Counters;
 use state::protection::Delivered;
@@ -40,7 +41,7 @@ struct Running {
     version: u64,
     counters: Arc<Counters>,
     /// The error says why this node cannot use the settings.
-    opened: Result<Opened, String>,
+    opened: Result<Opened, Text>,
 }
 
 #[derive(Debug)]
@@ -69,6 +70,10 @@ impl Senders {
     fn all(&self) -> Vec<Arc<Running>> {
         self.running.lock().values().cloned().collect()
     }
+}
+
+fn invalid(why: impl Into<Text>) -> tonic::Status {
+    proto::status(tonic::Code::InvalidArgument, why)
 }
 
 pub fn start(api: &Arc<IngestApi>) -> [JoinHandle<()>; 2] {
@@ -106,7 +111,8 @@ fn current(api: &Arc<IngestApi>, name: &str) -> Option<Arc<Running>> {
         return Some(Arc::clone(running));
     }
     // This reads the state, which must not be done under the lock of the senders.
-    let checked = Settings::stored(api, name).and_then(|it| it.check(api, name));
+    let checked =
+        Settings::stored(api, name).map_err(Text::from).and_then(|it| it.check(api, name));
     let mut all = api.senders.running.lock();
     if !all.get(name).is_some_and(|it| is_current(&it)) {
         let counters = all
@@ -164,7 +170,7 @@ fn open(
 }
 
 /// How the messages of a source are read, whether it was configured or added.
-pub(crate) fn reader(api: &IngestApi, name: &str) -> Result<Arc<Reader>, String> {
+pub(crate) fn reader(api: &IngestApi, name: &str) -> Result<Arc<Reader>, Text> {
     Ok(Arc::new(if let Some(it) = api.configured.kafka.iter().find(|it| it.name == name) {
         Reader::new(name, it.payload.read_mapping(it.mapping.as_deref(), it.feed.as_deref())?)
     } else if let Some(it) = api.brokers.iter().find(|it| it.name == name) {

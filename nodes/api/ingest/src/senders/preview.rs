@@ -3,6 +3,7 @@
 use super::settings::Settings;
 use crate::IngestApi;
 use crate::events::mqtt::{Intake, Sorted};
+use crate::source_texts;
 use mqtt::Message;
 use proto::hearth::{
     MessagePreview, PreviewCase, PreviewEvent, PreviewMessageRequest, SourceSettings,
@@ -10,7 +11,7 @@ use proto::hearth::{
 use rules::Trial;
 use schema::calendar::HOUR_US;
 use schema::table::Cell;
-use schema::{Event, civil, marks};
+use schema::{Event, Text, civil, marks};
 use state::positions::Position;
 use std::sync::Arc;
 use tonic::Status;
@@ -26,13 +27,13 @@ pub(super) async fn preview(
 ) -> Result<MessagePreview, Status> {
     let api = Arc::clone(api);
     let done = tokio::task::spawn_blocking(move || read(&api, request)).await;
-    done.map_err(|error| Status::internal(error.to_string()))?.map_err(Status::invalid_argument)
+    done.map_err(|error| Status::internal(error.to_string()))?.map_err(super::invalid)
 }
 
-fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessagePreview, String> {
+fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessagePreview, Text> {
     let PreviewMessageRequest { name, settings, topic, message } = request;
     if message.len() > MESSAGE_BYTES_MAX {
-        return Err(format!("a pasted message has at most {MESSAGE_BYTES_MAX} bytes"));
+        return Err(source_texts::preview_too_long(MESSAGE_BYTES_MAX));
     }
     let given = settings.unwrap_or_default();
     let reader = if given == SourceSettings::default() && !name.is_empty() {
@@ -44,7 +45,7 @@ fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessageP
         settings.change(given, String::new())?;
         let reader = settings.reader(api, "preview")?;
         if let Some(Err(error)) = reader.mapping().map(formats::Mapping::check_alarms) {
-            return Err(error.to_string());
+            return Err(error.into());
         }
         reader.into()
     };
@@ -54,7 +55,7 @@ fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessageP
     let Sorted { events, letters, .. } =
         intake.sort(&[Message { topic, payload: message.into(), ..Message::default() }]);
     if events.len() + letters.len() > EVENTS_MAX {
-        return Err(format!("a pasted message makes at most {EVENTS_MAX} events"));
+        return Err(source_texts::preview_too_many_events(EVENTS_MAX));
     }
     let cases = cases(api, &events);
     let state = api.replica.machine().read();
@@ -71,7 +72,7 @@ fn read(api: &Arc<IngestApi>, request: PreviewMessageRequest) -> Result<MessageP
     Ok(MessagePreview {
         events: events.collect(),
         cases,
-        problems: letters.into_iter().map(|it| it.reason).collect(),
+        problems: letters.into_iter().map(|it| it.reason.encode()).collect(),
     })
 }
 

@@ -162,7 +162,7 @@ impl Endpoint {
             )));
         };
         // What was not understood is answered with 200 too: platforms block an address that keeps failing.
-        let answer = serde_json::json!({ "events": events.len(), "not_understood": letters.len(), "reason": letters.first().map(|it| &it.reason) });
+        let answer = serde_json::json!({ "events": events.len(), "not_understood": letters.len(), "reason": letters.first().map(|it| it.reason.as_str()) });
         intake.count_received(1);
         // A task of its own outlasts a sender that hangs up.
         let intake = intake.clone();

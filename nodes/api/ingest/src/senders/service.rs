@@ -1,8 +1,9 @@
 //! The gRPC service `Sources`.
 
 use super::settings::{Settings, Transport};
-use super::{follow, preview, status};
+use super::{follow, invalid, preview, status};
 use crate::IngestApi;
+use crate::source_texts;
 use authorization::protection::{Consent, Reviewed};
 use authorization::status::from_raft;
 use proto::hearth::sources_server::Sources;
@@ -12,7 +13,7 @@ use proto::hearth::{
 use replica::identities::unlock_or_create;
 use state::Command;
 use std::sync::{Arc, LazyLock};
-use tonic::Status;
+use tonic::{Code, Status};
 
 static PROFILES: LazyLock<Vec<SourceProfile>> = LazyLock::new(|| {
     let all = formats::profiles::senders().map(|(name, sender)| {
@@ -56,25 +57,23 @@ async fn set(api: &Arc<IngestApi>, request: SetSourceRequest) -> Result<SetSourc
     let mut settings = match Settings::stored(api, &name) {
         stored if update => stored.map_err(Status::not_found)?,
         Ok(_) => {
-            return Err(Status::already_exists(format!(
-                "source {name} exists: update it, or choose another name"
-            )));
+            return Err(proto::status(Code::AlreadyExists, source_texts::source_exists(&name)));
         }
         Err(_) => Settings::default(),
     };
     let (consent, topics_before) =
         (Consent::new(ask_first, accept_uncovered), settings.topics.clone());
-    settings.change(given.unwrap_or_default(), secret).map_err(Status::invalid_argument)?;
-    settings.complete(api, &name).map_err(Status::invalid_argument)?;
+    settings.change(given.unwrap_or_default(), secret).map_err(invalid)?;
+    settings.complete(api, &name).map_err(invalid)?;
     let mut response = SetSourceResponse::default();
     if settings.is_http() && settings.secret.is_empty() {
         // Huawei takes at most 32 letters and digits.
         response.secret = format!("{:032x}", rand::random::<u128>());
         settings.secret.clone_from(&response.secret);
     }
-    let (reader, transport) = settings.check(api, &name).map_err(Status::invalid_argument)?;
+    let (reader, transport) = settings.check(api, &name).map_err(invalid)?;
     if let Some(Err(error)) = reader.mapping().map(formats::Mapping::check_alarms) {
-        return Err(Status::invalid_argument(error.to_string()));
+        return Err(invalid(error));
     }
     if let Transport::Http(endpoint) = transport {
         response.path = endpoint.path(&name);
@@ -112,7 +111,7 @@ async fn commit(
 
 fn list(api: &Arc<IngestApi>) -> SourceList {
     follow(api);
-    let mut sources = status::all(api, &api.replica.machine().read());
+    let mut sources = status::all(api, &api.replica.machine().read(), schema::Text::encode);
     sources.retain(|it| it.transport != "report");
     SourceList { sources, profiles: PROFILES.clone(), uncovered: Vec::new() }
 }

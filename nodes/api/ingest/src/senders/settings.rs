@@ -2,11 +2,13 @@
 
 use super::push::Endpoint;
 use crate::IngestApi;
+use crate::source_texts;
 use config::{KafkaSource, Login, Mqtt, Tls};
 use formats::payload::Reader;
 use formats::{Mapping, profiles};
 use proto::hearth::SourceSettings;
 use replica::identities::{Vault, unlock};
+use schema::Text;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
@@ -78,15 +80,13 @@ impl Settings {
     }
 
     /// Takes over what is given, and keeps the rest.
-    pub(super) fn change(&mut self, new: SourceSettings, secret: String) -> Result<(), String> {
+    pub(super) fn change(&mut self, new: SourceSettings, secret: String) -> Result<(), Text> {
         let differs = |new: &String, old: &String| !new.is_empty() && new != old;
         let moves = differs(&new.address, &self.address)
             || differs(&new.transport, &self.transport)
             || differs(&new.ca, &self.ca);
         if moves && secret.is_empty() && !self.secret.is_empty() {
-            return Err(
-                "with another address, transport or authority, give the secret again".to_owned()
-            );
+            return Err(source_texts::source_secret_again());
         }
         if !new.profile.is_empty() || !new.mapping.is_empty() {
             (self.profile, self.mapping) = (new.profile, new.mapping);
@@ -113,13 +113,13 @@ impl Settings {
             self.former_topics.truncate(64);
         }
         if serde_json::to_vec(self).map_or(0, |it| it.len()) > BYTES_MAX {
-            return Err(format!("the settings of a source have at most {BYTES_MAX} bytes"));
+            return Err(source_texts::source_too_large(BYTES_MAX));
         }
         Ok(())
     }
 
     /// Fills in the transport and the topics that the mapping suggests.
-    pub(super) fn complete(&mut self, api: &IngestApi, name: &str) -> Result<(), String> {
+    pub(super) fn complete(&mut self, api: &IngestApi, name: &str) -> Result<(), Text> {
         let sender = self
             .reader(api, name)?
             .mapping()
@@ -135,7 +135,7 @@ impl Settings {
             self.transport.extend(fitting.or(allowed.first()).copied());
         }
         if !allowed.contains(&self.transport.as_str()) {
-            return Err(format!("this sender's transport is {}", allowed.join(" or ")));
+            return Err(source_texts::source_transport(Text::join(allowed, " or ")));
         }
         if self.transport == "mqtt" && self.topics.is_empty() {
             self.topics = sender.topics;
@@ -143,32 +143,30 @@ impl Settings {
         Ok(())
     }
 
-    pub(super) fn reader(&self, api: &IngestApi, name: &str) -> Result<Reader, String> {
+    pub(super) fn reader(&self, api: &IngestApi, name: &str) -> Result<Reader, Text> {
         let text = match (self.profile.as_str(), self.mapping.as_str()) {
             ("", "") if self.properties.is_empty() => return Ok(Reader::new(name, None)),
-            ("", "") => return Err("properties need a profile or a mapping".to_owned()),
+            ("", "") => return Err(source_texts::source_needs_profile()),
             ("", mapping) => mapping,
             (profile, "") => profiles::text(profile)?,
-            _ => return Err("give a profile or a mapping, not both".to_owned()),
+            _ => return Err(source_texts::source_profile_and_mapping()),
         };
         let kinds = api.replica.machine().event_check().kinds;
-        match Mapping::of_source(text, name, &self.properties, &kinds)
-            .map_err(|it| it.to_string())?
-        {
+        match Mapping::of_source(text, name, &self.properties, &kinds)? {
             mapping if mapping.is_for_messages() => Ok(Reader::new(name, Some(mapping))),
-            _ => Err("the mapping needs format = \"message\"".to_owned()),
+            _ => Err(source_texts::source_mapping_format()),
         }
     }
 
-    pub(super) fn check(&self, api: &IngestApi, name: &str) -> Result<(Reader, Transport), String> {
+    pub(super) fn check(&self, api: &IngestApi, name: &str) -> Result<(Reader, Transport), Text> {
         outgoing::check_name(name)?;
         if super::status::configured(api).any(|it| it.name == name) {
-            return Err("the node's configuration has a source of this name".to_owned());
+            return Err(source_texts::source_name_taken());
         }
         let reader = self.reader(api, name)?;
         let transport = if self.is_http() {
             if !(self.address.is_empty() && self.topics.is_empty() && self.ca.is_empty()) {
-                return Err("an HTTP source has no address, topics or authority".to_owned());
+                return Err(source_texts::source_http_has_address());
             }
             let signature =
                 reader.mapping().and_then(Mapping::sender).map_or_default(|it| it.signature);
@@ -180,16 +178,16 @@ impl Settings {
         Ok((reader, transport))
     }
 
-    fn broker(&self, name: &str) -> Result<Transport, String> {
+    fn broker(&self, name: &str) -> Result<Transport, Text> {
         if self.address.is_empty() {
-            return Err(format!("give the address of the {} broker as host:port", self.transport));
+            return Err(source_texts::source_needs_address(&self.transport));
         }
         let login = self
             .secret
             .split_once(':')
             .map(|(user, password)| Login(user.to_owned(), password.to_owned()));
         if login.is_none() && !self.secret.is_empty() {
-            return Err("the secret of a broker is user:password".to_owned());
+            return Err(source_texts::source_secret_form());
         }
         let tls = (!self.ca.is_empty()).then(|| Tls {
             ca: "ca".into(),
@@ -216,12 +214,11 @@ impl Settings {
                 former_topics: self.former_topics.clone(),
                 ..self.with_options(table, &keys)?
             };
-            return broker.check().map(|()| Transport::Mqtt(broker));
+            broker.check()?;
+            return Ok(Transport::Mqtt(broker));
         }
         if !sources::HAS_CONNECTORS {
-            return Err(
-                "this program was built without Kafka: build it with `make connectors`".to_owned()
-            );
+            return Err(source_texts::source_needs_kafka());
         }
         table.insert(
             "brokers".to_owned(),
@@ -229,22 +226,22 @@ impl Settings {
         );
         let keys = ["message_bytes", "group", "sasl_mechanism", "verify_hostname"];
         let source = KafkaSource { login, tls, ..self.with_options(table, &keys)? };
-        source.check().map(|()| Transport::Kafka(source))
+        source.check()?;
+        Ok(Transport::Kafka(source))
     }
 
     fn with_options<T: DeserializeOwned>(
         &self,
         mut table: Table,
         keys: &[&str],
-    ) -> Result<T, String> {
+    ) -> Result<T, Text> {
         for option in &self.options {
             let pair = option
                 .split_once('=')
                 .map(|(key, text)| (key.trim(), text.trim()))
                 .filter(|it| keys.contains(&it.0));
-            let (key, text) = pair.ok_or_else(|| {
-                format!("option {option:?}: write KEY=VALUE with one of {}", keys.join(", "))
-            })?;
+            let (key, text) =
+                pair.ok_or_else(|| source_texts::source_option(option, keys.join(", ")))?;
             let value = text
                 .parse::<Value>()
                 .ok()
@@ -252,7 +249,7 @@ impl Settings {
             table.insert(key.to_owned(), value.unwrap_or_else(|| text.into()));
         }
         table.try_into().map_err(|error: toml::de::Error| {
-            format!("option: {}", error.to_string().trim().replace('\n', " "))
+            format!("option: {}", error.to_string().trim().replace('\n', " ")).into()
         })
     }
 }

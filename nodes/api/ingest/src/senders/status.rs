@@ -1,10 +1,12 @@
 //! The state and the counts of every source, and their way into the log.
 
 use crate::IngestApi;
+use crate::source_texts;
 use metrics::Scrape;
 use mqtt::Figure;
 use proto::hearth::{SourcePartition, SourceStatus};
 use registers::{SourceProgress, SourceState};
+use schema::Text;
 use state::{Command, State};
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +22,7 @@ pub(super) struct Entry {
     figure: Arc<Figure>,
     is_added: bool,
     /// Why this node cannot run it.
-    error: Option<String>,
+    error: Option<Text>,
 }
 
 pub(super) fn configured(api: &IngestApi) -> impl Iterator<Item = Entry> {
@@ -54,7 +56,8 @@ fn entries(api: &IngestApi) -> Vec<Entry> {
     configured(api).chain(added).collect()
 }
 
-pub fn all(api: &IngestApi, state: &State) -> Vec<SourceStatus> {
+/// `write` makes a string of an error: [`Text::encode`] for a response that is rendered, or else its English.
+pub fn all(api: &IngestApi, state: &State, write: fn(&Text) -> String) -> Vec<SourceStatus> {
     let has_leader = api.replica.raft().leadership().borrow().is_some();
     let status = |Entry { name, transport, is_added, error, .. }| {
         let known = state.registers().sources.get(&name);
@@ -63,11 +66,7 @@ pub fn all(api: &IngestApi, state: &State) -> Vec<SourceStatus> {
             (progress.failures_in_a_row, progress.stored + progress.duplicates > 0);
         let is_unread = ["http", "mqtt", "kafka"].contains(&transport)
             && failures >= if has_worked { FAILURES_MAX } else { 1 };
-        let unread = || {
-            format!(
-                "its last messages were refused or not understood: see `hearth source show {name}`"
-            )
-        };
+        let unread = || source_texts::source_not_understood(&name);
         let error = error
             .or(Some(known.error).filter(|it| !it.is_empty()))
             .or_else(|| is_unread.then(unread));
@@ -83,7 +82,7 @@ pub fn all(api: &IngestApi, state: &State) -> Vec<SourceStatus> {
                 "waiting"
             }
             .to_owned(),
-            error: error.unwrap_or_default(),
+            error: write(&error.unwrap_or_default()),
             name,
             watermark: known.position.watermark.unwrap_or_default(),
             changed_us: known.changed_us,
@@ -118,7 +117,7 @@ pub fn expose(api: &IngestApi, scrape: &mut Scrape) {
     for broker in entries(api).iter().filter(|it| it.transport == "mqtt") {
         broker.figure.expose(scrape);
     }
-    let sources = all(api, &api.replica.machine().read());
+    let sources = all(api, &api.replica.machine().read(), Text::to_string);
     for it in sources {
         scrape.integer("hearth_source_failing", &[&it.name], u64::from(!it.error.is_empty()));
         for (outcome, count) in [

@@ -6,13 +6,13 @@
 
 use crate::OperationsApi;
 use accounts_api::machines::member_message;
+use authorization::reading::catch_up;
 use authorization::status::from_raft;
 use proto::hearth::backup_part::Part;
 use proto::hearth::{BackupFile, BackupHead, BackupPart, ListBackupsResponse};
-use raft::{KeptFile, ReadLevel};
+use raft::KeptFile;
 use replica::StateCopy;
 use replica::backup::{capture, list_backup, majority_digest};
-use replica::reading::reach_level;
 use sha2::{Digest as _, Sha256};
 use state::{Digest, SentBackup, State};
 use std::io::{Read as _, Write};
@@ -131,7 +131,7 @@ async fn copy(
 
 /// The state at an entry that comes after everything that was acknowledged when this began.
 async fn freeze(api: &Arc<OperationsApi>) -> Result<StateCopy, Status> {
-    reach_level(&api.replica, ReadLevel::Linearizable).await.map_err(|error| from_raft(&error))?;
+    catch_up(&api.replica).await?;
     let copy = capture(&api.replica).await.map_err(|error| from_raft(&error))?;
     copy.ok_or_else(|| Status::unavailable("this node does not keep up with the log; ask another"))
 }

@@ -23,7 +23,7 @@ pub(super) async fn set(
         let vault = unlock_or_create(&api.replica).await.map_err(|error| from_raft(&error))?;
         Some(
             notify::seal_channel(&api.notifier, &vault, request)
-                .map_err(Status::invalid_argument)?,
+                .map_err(|why| proto::status(tonic::Code::InvalidArgument, why))?,
         )
     };
     let step = DeskStep::SetChannel { name: name.clone(), sealed };
@@ -32,6 +32,6 @@ pub(super) async fn set(
         api.audit.record_people(("set_channel", &name), Vec::new()).await?;
         change.commit(api).await?;
     }
-    let listed = notify::list_channels(&api.notifier);
+    let listed = notify::list_channels(&api.notifier, schema::Text::encode);
     Ok(ListChannelsResponse { uncovered: change.uncovered(), ..listed })
 }

@@ -76,7 +76,7 @@ pub fn status(api: &OperationsApi) -> StatusResponse {
         } else {
             status.majority_lost_us
         },
-        sources: ingest_api::senders::status::all(&api.ingest, &state),
+        sources: ingest_api::senders::status::all(&api.ingest, &state, schema::Text::to_string),
         scoring_lags: crate::monitoring::scoring::lags(api),
         notices_go: notify::notices_go(&api.notifier).to_owned(),
     }
@@ -123,7 +123,7 @@ impl Cluster for ClusterService {
         set_channel after Linearizable => super::channels::set(api, request).await,
         get_protection after Linearizable => Ok(crate::protection::get(api)),
         acknowledge_uncovered after Linearizable => crate::protection::acknowledge(api, request).await,
-        list_channels => Ok(notify::list_channels(&api.notifier)),
+        list_channels => Ok(notify::list_channels(&api.notifier, schema::Text::encode)),
     }
 
     async fn seal_months(
@@ -264,7 +264,7 @@ impl Cluster for ClusterService {
             .map_err(from_refusal)?;
         Ok(Response::new(TestChannelResponse {
             delivered: error.is_none(),
-            error: error.unwrap_or_default(),
+            error: error.unwrap_or_default().encode(),
         }))
     }
 

@@ -275,7 +275,7 @@ fn backup_task(task: &BackupTask<'_>, now_us: i64, zone: &Zone) -> Finding {
 }
 
 fn channels(api: &OperationsApi) -> Vec<Finding> {
-    let listed = notify::list_channels(&api.notifier);
+    let listed = notify::list_channels(&api.notifier, schema::Text::to_string);
     match listed.notices_go.as_str() {
         "held" if !listed.channels.is_empty() => {
             let advice =
@@ -294,7 +294,7 @@ fn channels(api: &OperationsApi) -> Vec<Finding> {
                 let summary =
                     format!("channel {} fails; {} notices wait", channel.name, channel.waiting);
                 let advice = "Call those whom hearth alert notices lists, then check the receiver.";
-                Finding::problem("notices", summary, advice).with_detail(&channel.error)
+                Finding::problem("notices", summary, advice).with_detail(channel.error.as_str())
             });
             or_ok(findings.collect(), "notices", "no delivery is failing")
         }

@@ -1,5 +1,6 @@
 //! Shows one person's identifiers, after the audit log has it.
 
+use crate::messages;
 use access::{Caller, Right, Seen};
 use authorization::caller::current;
 use authorization::status::{from_refusal, from_vault};
@@ -17,7 +18,7 @@ use schema::identity::Identity;
 use serde_json::{Value, json};
 use state::State;
 use std::sync::Arc;
-use tonic::Status;
+use tonic::{Code, Status};
 
 const CONTACTS_MAX: usize = 20;
 /// The rights whose work needs each field. Whoever may make the call sees the name.
@@ -53,8 +54,9 @@ fn admit(state: &State, caller: &Caller, key: &str) -> Result<String, Status> {
         return Ok(reason.to_owned());
     }
     if !person_scope::reaches(state, caller, key) {
-        let said = format!("{} sees nobody with this key in {}", caller.name, caller.area);
-        return Err(Status::permission_denied(said));
+        let area = caller.area.to_string();
+        let said = messages::outside_regions_by_key(&caller.name, "with this key", area);
+        return Err(proto::status(Code::PermissionDenied, said));
     }
     // Alarms and granted payments continue under a restriction.
     let may = |right| caller.rights().has(right);
@@ -64,8 +66,8 @@ fn admit(state: &State, caller: &Caller, key: &str) -> Result<String, Status> {
         || (may(Right::SeeCases)
             && places.any(|it| state.cases().alerts.open_of(it).next().is_some()));
     if state.is_restricted(key) && !is_needed {
-        let said = format!("{key} is restricted: in an emergency, break the glass");
-        return Err(Status::permission_denied(said));
+        let said = messages::identity_restricted(key);
+        return Err(proto::status(Code::PermissionDenied, said));
     }
     Ok(String::new())
 }

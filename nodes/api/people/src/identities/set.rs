@@ -1,25 +1,30 @@
 //! Sets or corrects one entry of the vault.
 
+use crate::messages;
 use access::Right;
 use authorization::caller::current;
+use authorization::reading::catch_up;
 use authorization::status::{from_raft, from_refusal, from_vault};
 use authorization::write_scope::outside;
 use authorization::{Api, person_scope};
 use proto::hearth::{SetIdentityRequest, SetIdentityResponse};
-use raft::ReadLevel;
 use registers::identities::VaultStep;
 use replica::identities::{Vault, unlock_or_create};
-use replica::reading::reach_level;
+use schema::Text;
 use schema::calendar::Day;
 use schema::identity;
 use schema::identity::{Document, Identity, IdentityField, NumberError};
 use state::{Command, State};
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// An empty text removes the value. The error does not repeat the text.
-fn parse(text: &str, what: &str, read: impl Fn(&str) -> Option<String>) -> Result<String, Status> {
+fn parse(
+    text: &str,
+    refusal: fn() -> Text,
+    read: impl Fn(&str) -> Option<String>,
+) -> Result<String, Status> {
     let value = if text.trim().is_empty() { Some(String::new()) } else { read(text.trim()) };
-    value.ok_or_else(|| Status::invalid_argument(format!("this is no valid {what}")))
+    value.ok_or_else(|| proto::status(Code::InvalidArgument, refusal()))
 }
 
 /// Whether a text is an organisation's 统一社会信用代码, with the check character of GB 32100-2015.
@@ -48,29 +53,37 @@ fn corrected(
             known.document = identity::compact(text);
         }
         Some((text, Ok(_) | Err(NumberError::Form))) => {
-            known.document =
-                parse(text, "document number", |it| Some(Document::other(it)?.as_str().into()))?;
+            known.document = parse(text, messages::identity_document_invalid, |it| {
+                Some(Document::other(it)?.as_str().into())
+            })?;
         }
-        Some((_, Err(error))) => return Err(Status::invalid_argument(error.to_string())),
+        Some((_, Err(error))) => return Err(proto::status(Code::InvalidArgument, error)),
     }
     if let Some(text) = &request.birth {
         let exists = |day: &Day| Day::of_days(day.days()) == *day;
         let read = |it: &str| Day::of_text(it).filter(exists).map(|_| it.to_owned());
-        known.birth = parse(text, "day of birth: write YYYY-MM-DD", read)?;
+        known.birth = parse(text, messages::identity_birth_invalid, read)?;
     }
     if !request.phones.is_empty() {
-        let phones = request.phones.iter().map(|it| parse(it, "telephone number", identity::phone));
+        let phones = request
+            .phones
+            .iter()
+            .map(|it| parse(it, messages::identity_telephone_invalid, identity::phone));
         let phones = phones.filter(|it| !it.as_ref().is_ok_and(String::is_empty));
         known.phones = phones.collect::<Result<_, _>>()?;
     }
     if let Some(text) = &request.bank_account {
-        known.set_bank_account(parse(text, "bank account", identity::bank_account)?);
+        known.set_bank_account(parse(
+            text,
+            messages::identity_bank_account_invalid,
+            identity::bank_account,
+        )?);
     }
     if let Some(text) = &request.bank {
         text.trim().clone_into(&mut known.bank);
     }
     if let Some(text) = &request.email {
-        known.email = parse(text, "e-mail address", identity::email)?;
+        known.email = parse(text, messages::identity_email_invalid, identity::email)?;
     }
     let stated = [
         (IdentityField::Name, request.name.is_some()),
@@ -171,12 +184,13 @@ pub(crate) async fn set(
     let (replica, key) = (&api.replica, &request.key);
     registers::check_key(key).map_err(from_refusal)?;
     if !replica.machine().read().rows().has("resident", key.as_bytes()) {
-        identity::check_pseudonym("resident_key", key).map_err(Status::invalid_argument)?;
+        identity::check_pseudonym("resident_key", key)
+            .map_err(|said| proto::status(Code::InvalidArgument, said))?;
     }
     if *request == (SetIdentityRequest { key: key.clone(), ..SetIdentityRequest::default() }) {
         return Err(Status::invalid_argument("give at least one field to set"));
     }
-    reach_level(replica, ReadLevel::Linearizable).await.map_err(|error| from_raft(&error))?;
+    catch_up(replica).await?;
     let unknown = admit(&replica.machine().read(), request)?;
     let vault = unlock_or_create(replica).await.map_err(|error| from_raft(&error))?;
     let command = Command::StepVault(step(&replica.machine().read(), &vault, request)?);

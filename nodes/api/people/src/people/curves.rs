@@ -137,7 +137,11 @@ pub async fn of_case(api: &Api, request: &GetCaseCurvesRequest) -> Result<Curves
         let (state, id) = (api.replica.machine().read(), &request.alert_id);
         let alert = state.cases().alerts.get(id).filter(|it| caller.sees_region(&it.region));
         let alert = alert.ok_or_else(|| {
-            Status::not_found(format!("no alert \"{id:.64}\" in {}", caller.area))
+            let why = schema::text::shared::alert_not_in_area(
+                format!("{id:.64}"),
+                caller.area.to_string(),
+            );
+            proto::status(tonic::Code::NotFound, why)
         })?;
         let people = state.population().occupants(&alert.dwelling_id).into_iter();
         let resident = alert.is_of_one().then(|| alert.resident_key.clone());

@@ -5,6 +5,7 @@ mod happenings;
 mod outlines;
 pub mod pages;
 pub mod places;
+mod print;
 
 use crate::identities::residents_known_by;
 use crate::{PeopleApi, identities};
@@ -21,8 +22,8 @@ use portrait::{LISTED_MAX, Search};
 use proto::hearth::people_server::People;
 use proto::hearth::{
     CorrectRequest, FindPeopleRequest, FindPeopleResponse, ForgetRequest, ForgetResponse,
-    ImportReceipt, LifeChange, Person, PersonPortrait, RecordChangeRequest, ResidentRecord,
-    UndoCorrectionRequest,
+    ImportReceipt, LifeChange, Person, PersonPortrait, PrintPortraitsRequest, RecordChangeRequest,
+    ResidentRecord, UndoCorrectionRequest,
 };
 use replica::identities::{Vault, unlock};
 use schema::Class;
@@ -67,6 +68,21 @@ impl People for PeopleService {
         find(&self.0, &words, paging::size(limit, FOUND, LISTED_MAX), &behind)
             .await
             .map(Response::new)
+    }
+
+    type PrintPortraitsStream = print::Parts;
+
+    async fn print_portraits(
+        &self,
+        request: Request<PrintPortraitsRequest>,
+    ) -> Result<Response<print::Parts>, Status> {
+        authorization::reading::reach(
+            &self.0.replica,
+            request.metadata(),
+            handlers::forward::Local,
+        )
+        .await?;
+        print::print(&self.0, request.into_inner()).await.map(Response::new)
     }
 
     async fn correct(
@@ -131,7 +147,7 @@ fn why(
 ) -> Option<Vec<Reason>> {
     let models = &api.serving.models;
     let loaded = models.in_memory(score.model(), score.version())?;
-    let vector = models.read_row(state, &loaded, (resident, &[])).ok()?.vector;
+    let vector = models.read_row(state, &loaded, resident, serving::Given::default()).ok()?.vector;
     let raised =
         reasons(&loaded, (serving::Batch::of_vector(&vector), &vector.statuses)).into_iter();
     let raised = raised.filter(|(name, _, part)| *part > 0.0 && !name.starts_with(NOT_MEASURED));
@@ -151,7 +167,7 @@ pub(super) async fn message_of(api: &PeopleApi, resident: &str) -> Result<Person
     })
 }
 
-type Begin = fn(&str, &registers::FrozenRows) -> Result<Search, String>;
+type Begin = fn(&str, &registers::FrozenRows) -> Result<Search, schema::Text>;
 
 /// The residents whom one kind of search finds for the caller.
 async fn search(
@@ -163,7 +179,7 @@ async fn search(
     let (question, rows) = (words.to_owned(), api.replica.machine().read().rows().freeze());
     let walked = tokio::task::spawn_blocking(move || begin(&question, &rows)).await;
     let walked = walked.map_err(|_| Status::internal("the search ended early"))?;
-    let mut search = walked.map_err(Status::invalid_argument)?;
+    let mut search = walked.map_err(|why| proto::status(tonic::Code::InvalidArgument, why))?;
     search.vault = vault.cloned();
     let (caller, mut keys) = (current(), Vec::new());
     for chunk in search.candidates().chunks(CHECKED_AT_ONCE) {

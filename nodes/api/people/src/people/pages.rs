@@ -49,6 +49,10 @@ fn person(of: &Person) -> Value {
     })
 }
 
+pub(super) fn language(code: &str) -> Result<Language, Status> {
+    code.parse().map_err(|why: schema::Text| Status::invalid_argument(why.as_str()))
+}
+
 /// A portrait as a sheet: `format` is html, pdf or text, `language` zh or en.
 pub(crate) async fn sheet(
     api: &PeopleApi,
@@ -57,10 +61,7 @@ pub(crate) async fn sheet(
     format: &str,
     asked: &BTreeMap<String, String>,
 ) -> Result<Response, Status> {
-    let language = asked.get("language").map_or("zh", String::as_str);
-    let language: Language = language
-        .parse()
-        .map_err(|error: reports::semantic::Error| Status::invalid_argument(error.to_string()))?;
+    let language = language(asked.get("language").map_or("zh", String::as_str))?;
     if !matches!(format, "html" | "pdf" | "text") {
         let said = format!("`{format}` is no form of a portrait: use json, html, pdf or text");
         return Err(Status::invalid_argument(said));

@@ -3,10 +3,12 @@
 mod export;
 mod receipt;
 mod retention;
+mod texts;
 
 use crate::PeopleApi;
 use authorization::caller::acting;
-use authorization::status::{from_raft, from_refusal};
+use authorization::reading::catch_up;
+use authorization::status::from_refusal;
 use futures::stream::BoxStream;
 use handlers::paging;
 use handlers::paging::Page;
@@ -17,8 +19,6 @@ use proto::hearth::{
     ReceiptLine, ReleaseHoldRequest, RestrictPersonRequest, RetentionReceipt, RetentionSettings,
     RunRetentionRequest, SetRetentionRequest,
 };
-use raft::ReadLevel;
-use replica::reading::reach_level;
 use schema::personal::Erasure;
 use state::{Command, RetentionStep};
 use std::sync::Arc;
@@ -34,13 +34,6 @@ const PAGE_MAX: usize = 1_000;
 pub struct PrivacyService(pub Arc<PeopleApi>);
 
 impl PrivacyService {
-    async fn catch_up(&self) -> Result<(), Status> {
-        reach_level(&self.0.replica, ReadLevel::Linearizable)
-            .await
-            .map(drop)
-            .map_err(|error| from_raft(&error))
-    }
-
     async fn until_recorded(&self, index: u64) -> Result<(), Status> {
         let recorded = self.0.replica.recorded(index, RECORDED_WITHIN).await;
         recorded.ok_or_else(|| Status::unavailable("this node's warehouse is behind: ask again"))
@@ -56,16 +49,25 @@ impl PrivacyService {
     }
 
     /// What is kept about a person, including every write that was acknowledged by now.
-    async fn find(&self, key: &str) -> Result<(Subject, Vec<ReceiptLine>), Status> {
-        self.catch_up().await?;
+    async fn subject(&self, key: &str) -> Result<Subject, Status> {
+        catch_up(&self.0.replica).await?;
         let replica = &self.0.replica;
         self.until_recorded(replica.machine().applied()).await?;
         let erased = replica.machine().read().erasures().get(key).map(Erasure::open_stays);
+        let (warehouse, key) = (Arc::clone(replica.warehouse()), key.to_owned());
+        let found = tokio::task::spawn_blocking(move || {
+            warehouse.subject(&key, &erased.unwrap_or_default())
+        });
+        Ok(found.await.map_err(|_| Status::internal("the search ended early"))??)
+    }
+
+    /// The same with the number of rows in each table. Fails if nothing is kept.
+    async fn find(&self, key: &str) -> Result<(Subject, Vec<ReceiptLine>), Status> {
+        let (subject, replica) = (self.subject(key).await?, &self.0.replica);
         let kept = export::in_state(&replica.machine().read(), key);
         let has_entry = replica.machine().read().registers().identities.get(key).is_some();
         let (warehouse, key) = (Arc::clone(replica.warehouse()), key.to_owned());
         let found = tokio::task::spawn_blocking(move || {
-            let subject = warehouse.subject(&key, &erased.unwrap_or_default())?;
             let lines = receipt::lines(&warehouse, &subject, has_entry, &kept)?;
             let lines =
                 lines.ok_or_else(|| Status::not_found(format!("nothing is kept about {key:?}")))?;
@@ -103,7 +105,9 @@ impl Privacy for PrivacyService {
     ) -> Result<Response<Self::ExportStream>, Status> {
         let key = request.into_inner().resident_key;
         registers::check_key(&key).map_err(from_refusal)?;
-        let (subject, _) = self.find(&key).await?;
+        let is_resident = self.0.replica.machine().read().rows().has("resident", key.as_bytes());
+        let subject =
+            if is_resident { self.subject(&key).await? } else { self.find(&key).await?.0 };
         let duplicates = self.find_duplicates(&key).await?;
         self.audit("export_person", &key).await?;
         Ok(Response::new(export::records(&self.0.replica, &key, &subject, &duplicates)?))
@@ -116,7 +120,7 @@ impl Privacy for PrivacyService {
         let RestrictPersonRequest { resident_key: key, reason, actor, lift, dry_run } =
             request.into_inner();
         registers::check_request(&key, &reason).map_err(from_refusal)?;
-        self.catch_up().await?;
+        catch_up(&self.0.replica).await?;
         if !self.0.replica.machine().read().rows().has("resident", key.as_bytes()) {
             self.find(&key).await?;
         }
@@ -165,7 +169,7 @@ impl Privacy for PrivacyService {
             log_index = self.commit(&Command::Erase(Box::new(erasure)), "erase", &key).await?;
             let has_lake = self.0.replica.machine().read().seals().files() > 0;
             if has_lake && !self.0.lake.until_erased(log_index, LAKE_WITHIN).await {
-                consequences.push(receipt::LAKE_PENDING.to_owned());
+                consequences.push(texts::erasure_not_finished().encode());
             }
         }
         Ok(Response::new(PersonReceipt { resident_key: key, log_index, consequences, lines }))
@@ -175,7 +179,7 @@ impl Privacy for PrivacyService {
         &self,
         _: Request<GetRetentionRequest>,
     ) -> Result<Response<RetentionSettings>, Status> {
-        self.catch_up().await?;
+        catch_up(&self.0.replica).await?;
         Ok(Response::new(retention::settings(&self.0.replica.machine().read())))
     }
 
@@ -221,7 +225,7 @@ impl Privacy for PrivacyService {
         request: Request<ListErasuresRequest>,
     ) -> Result<Response<ListErasuresResponse>, Status> {
         let ListErasuresRequest { limit, behind } = request.into_inner();
-        self.catch_up().await?;
+        catch_up(&self.0.replica).await?;
         let erasures = self.0.replica.machine().read().erasures().clone();
         let people = erasures.all().filter(|it| it.key > behind).map(|it| ErasedPerson {
             resident_key: it.key.clone(),

@@ -2,6 +2,7 @@
 
 use super::{LAKE_WITHIN, PrivacyService};
 use authorization::caller::{acting, current};
+use authorization::reading::catch_up;
 use proto::hearth::{
     ExpiredRows, LegalHold, PlaceHoldRequest, RetentionPeriod, RetentionReceipt, RetentionSettings,
     RunRetentionRequest,
@@ -66,7 +67,7 @@ impl PrivacyService {
         reason: String,
     ) -> Result<RetentionSettings, Status> {
         self.step(step, actor, reason).await?;
-        self.catch_up().await?;
+        catch_up(&self.0.replica).await?;
         Ok(settings(&self.0.replica.machine().read()))
     }
 

@@ -89,7 +89,8 @@ pub(crate) async fn call(
     streams::check(&head.headers)?;
     // The generated server filters each message as it is sent.
     filtered_elsewhere(&permit).await?;
-    let mut response = respond(&method, streams::responses(body), is_buffered).await?;
+    let mut response =
+        respond(&method, streams::responses(body), is_buffered, permit.language()).await?;
     for (name, value) in head.headers.iter().filter(|it| it.0.as_str().starts_with("hearth-")) {
         response.headers_mut().append(name, value.clone());
     }
@@ -101,6 +102,7 @@ async fn respond(
     method: &MethodDescriptor,
     mut messages: BoxStream<'static, Result<Bytes, Status>>,
     is_buffered: bool,
+    language: proto::Language,
 ) -> Result<Response, Status> {
     if returns_file(method) {
         let (mut body, mut left_out) = (Vec::new(), 0);
@@ -126,13 +128,15 @@ async fn respond(
     }
     // Most HTTP clients read no response before they have sent the whole request.
     let first = if method.is_client_streaming() { lines.try_next().await? } else { None };
-    let lines = stream::iter(first).chain(lines.map(|line| line.unwrap_or_else(|it| failure(&it))));
+    let lines = stream::iter(first)
+        .chain(lines.map(move |line| line.unwrap_or_else(|it| failure(&it, language))));
     let body = Body::from_stream(lines.map(Ok::<_, Infallible>));
     Ok((kind, [("x-accel-buffering", "no")], body).into_response())
 }
 
-fn failure(status: &Status) -> String {
-    let mut error = serde_json::json!(handlers::error_codes::CodedError::of(status));
+fn failure(status: &Status, language: proto::Language) -> String {
+    let mut error =
+        serde_json::json!(handlers::error_codes::CodedError::of(status).in_language(language));
     error["status"] = http_status(status).as_u16().into();
     format!("{}\n", serde_json::json!({ "stream_error": error }))
 }

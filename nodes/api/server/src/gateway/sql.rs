@@ -40,7 +40,8 @@ pub(crate) async fn query(
         });
         FigureRow { cells: cells.collect(), ..FigureRow::default() }
     };
-    let warning = |hidden| format!("hidden from you and read as NULL: {hidden}");
+    let warning =
+        |hidden| warehouse::messages::columns_read_as_null(hidden).render(permit.language());
     let answer = SqlResult {
         rows: result.rows.into_iter().map(row).collect(),
         more: result.is_cut,

@@ -155,13 +155,14 @@ impl Line {
         // By which services know where a call comes from.
         call.extensions_mut().insert(self.ends.tcp.clone());
         if doors.is_open {
-            return within(anybody(), self.hand_on(call, Permit::Open)).await;
+            let permit = Permit::new(None, call.headers());
+            return within(anybody(), self.hand_on(call, permit)).await;
         }
         let caller = admit(&doors.accounts, call.uri().path(), call.headers(), &self.ends.end);
         let caller = Box::pin(caller).await?;
         let may_stream = call.uri().path() != INFER;
         let mut admission = Admission::new(&doors.accounts, caller, call.uri().path().to_owned());
-        let permit = Permit::Under(admission.enforcement.clone());
+        let permit = Permit::new(Some(admission.enforcement.clone()), call.headers());
         let answer = admission.run(Box::pin(self.hand_on(call, permit))).await?;
         let answer = answer.unwrap_or_else(Status::into_http);
         if admission.enforcement.has_refused()

@@ -1,9 +1,9 @@
 //! The file of a replay: looked through before anything of it is sent, then read as events.
 
 use super::super::event_file::{Events, own_events};
-use super::progress::Progress;
 use super::{ReplayArgs, read_mapping};
 use crate::terminal::output::Failure;
+use crate::terminal::progress::Progress;
 use formats::{LineError, Mapping, Reader, Seen, open_text, usual_name};
 use schema::event::Event;
 use std::io::BufRead as _;
@@ -65,9 +65,9 @@ fn reader(args: &ReplayArgs, mapping: &Mapping) -> anyhow::Result<Reader> {
 
 fn look_through(args: &ReplayArgs, mapping: &Mapping) -> anyhow::Result<u64> {
     let mut reader = reader(args, mapping)?;
-    let mut progress = Progress::new(&args.file, None);
+    let mut progress = Progress::start();
     while reader.next().is_some() {
-        progress.at(reader.line());
+        progress.at_line(&args.file, reader.line(), None);
     }
     match reader.seen().refusal() {
         Some(reason) => {

@@ -182,10 +182,13 @@ fn compare_batch(
 /// The samples of the feature at that position; empty unless it is a sequence that was found.
 fn samples_of<'a>(view: &FeatureView, row: &'a OnlineRow, feature: usize) -> &'a [f32] {
     let mut from = view.features().len();
-    for (at, sequence) in view.sequences() {
-        let steps = row.values.get(*at).map_or(0, |steps| *steps as usize);
-        let to = from + steps * sequence.channels();
-        if *at == feature {
+    for (at, definition) in view.features().iter().enumerate() {
+        let features::ValueType::Sequence { channels, .. } = definition.value_type() else {
+            continue;
+        };
+        let steps = row.values.get(at).map_or(0, |steps| *steps as usize);
+        let to = from + steps * channels;
+        if at == feature {
             return row.values.get(from..to).unwrap_or_default();
         }
         from = to;

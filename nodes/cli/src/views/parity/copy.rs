@@ -6,6 +6,7 @@ use arrow::datatypes::{DataType, Field, Schema, TimeUnit};
 use features::FeatureView;
 use flight_client::Client;
 use futures::TryStreamExt as _;
+use schema::record;
 use std::collections::HashMap;
 use std::pin::pin;
 use warehouse::{CLOCK_KEY, Error, LOG_INDEX_KEY, Scratch, VIEW_KEY};
@@ -44,6 +45,8 @@ pub(super) async fn copy(
     };
     // The warehouse is behind the state by a moment.
     client.wait_for(log_index);
+    // Another entity's key may be in any part.
+    let part = if views.iter().all(|it| it.joins().is_empty()) { part } else { Part::ALL };
     let wanted = (EVENTS, part.of_events());
     let events =
         copy_personal(client, scratch, ("sensor_event", &wanted, &events()), log_index).await?;
@@ -52,14 +55,25 @@ pub(super) async fn copy(
         .flat_map(FeatureView::scores)
         .map(|it| schema::sql::literal(&it.model))
         .collect();
+    // A node of 1.1 has no table of records.
+    let kinds = format!("SELECT 1 FROM event_kind WHERE unit = '{}' LIMIT 1", record::UNIT);
+    let has_records = client.query(&kinds).await?.batches.iter().any(|it| it.num_rows() > 0);
+    let listed = "SELECT 1 FROM information_schema.tables WHERE table_name = 'event_correction'";
+    let has_corrections = client.query(listed).await?.batches.iter().any(|it| it.num_rows() > 0);
     for (name, is_read, condition) in [
+        (schema::correction::TABLE, has_corrections, "true".to_owned()),
         ("sample_packet", views.iter().any(FeatureView::has_sequence), part.has("device_id")),
+        (record::TABLE, has_records, "true".to_owned()),
         ("score", !models.is_empty(), format!("model IN ({})", models.join(", "))),
     ] {
-        let Some(table) = schema::civil::table(name).filter(|_| is_read) else { continue };
+        let Some(table) = schema::civil::table(name) else { continue };
         let (from, schema) = (format!("FROM {name}"), warehouse::table_schema(table));
         let wanted = (from.as_str(), format!(" AND {condition}"));
-        copy_personal(client, scratch, (name, &wanted, &schema), log_index).await?;
+        if is_read {
+            copy_personal(client, scratch, (name, &wanted, &schema), log_index).await?;
+        } else {
+            scratch.create(name, &schema)?;
+        }
     }
     if let Some(table) = schema::civil::table("time_zone") {
         let (wanted, schema) = (("FROM time_zone", String::new()), warehouse::table_schema(table));
@@ -102,7 +116,7 @@ async fn copy_personal(
     scratch.create(table, schema)?;
     let rows = client.history(table, 0, through).await.map_err(|error| match error {
         Error::Denied(why) => {
-            Error::Denied(format!("the check needs the rows of restricted people: {why}"))
+            Error::denied(format!("the check needs the rows of restricted people: {why}"))
         }
         other => other,
     })?;

@@ -7,8 +7,8 @@ use crate::event_time::When;
 use crate::place::{Field, Place};
 use crate::row::Row;
 use crate::value::{Reading, is_switch, kind_of};
-use crate::word;
-use schema::{Event, Kind, marks};
+use crate::{source_texts, word};
+use schema::{Event, Kind, Text, marks};
 
 /// Why a row has no device.
 const NO_DEVICE: &str = "device_id: the row has nothing there that names one: it is empty, NULL, or a \
@@ -51,7 +51,7 @@ impl Block {
             }
             (reading, _) => reading,
         };
-        let event = kind.and_then(|kind| self.read(row, spot, kind, reading));
+        let event = kind.map_err(Text::from).and_then(|kind| self.read(row, spot, kind, reading));
         Some(event.map_err(|reason| self.refusal(row, spot, reason)))
     }
 
@@ -83,12 +83,17 @@ impl Block {
     }
 
     /// Its id has no time of receipt: what is as bad as before is the same letter.
-    pub(crate) fn refusal(&self, row: &Row<'_>, spot: Spot<'_>, reason: String) -> Refusal {
+    pub(crate) fn refusal(
+        &self,
+        row: &Row<'_>,
+        spot: Spot<'_>,
+        reason: impl Into<Text>,
+    ) -> Refusal {
         let text = |field: &Field| field.text(row, spot.line).ok().flatten();
         let source = text(&self.source).unwrap_or_default();
         let own = if let Identity::Field(field) = &self.event_id { text(field) } else { None };
         Refusal {
-            reason,
+            reason: reason.into(),
             event_id: own.unwrap_or_else(|| self.event_id.of_content(spot, &source, None)),
             source,
         }
@@ -100,7 +105,7 @@ impl Block {
         spot: Spot<'_>,
         kind: String,
         mut reading: Result<Reading, String>,
-    ) -> Result<Event, String> {
+    ) -> Result<Event, Text> {
         let line = spot.line;
         let mut event = Event {
             source: need("source", self.source.text(row, line))?,
@@ -115,20 +120,20 @@ impl Block {
         let kind = is_built_in
             .then(|| event.kind.parse::<Kind>())
             .transpose()
-            .map_err(|it| it.to_string())?;
+            .map_err(|it| source_texts::event_refused(&it.into()))?;
         for (name, field) in &self.attributes {
             match attribute(field, row, line) {
                 Ok(text) => event.attributes.extend(text.map(|text| (name.clone(), text))),
                 Err(_) if spot.is_lenient => doubt(&mut event, "attributes"),
-                Err(reason) => return Err(format!("attributes.{name}: {reason}")),
+                Err(reason) => return Err(format!("attributes.{name}: {reason}").into()),
             }
         }
         event.device_id = match self.device_id.text(row, line) {
             Ok(None) | Err(_) if spot.is_lenient => String::new(),
             Ok(None) if spot.is_message => {
-                return Err("device_id: the message names no device".to_owned());
+                return Err(source_texts::message_without_device());
             }
-            Ok(None) => return Err(NO_DEVICE.to_owned()),
+            Ok(None) => return Err(NO_DEVICE.into()),
             found => need("device_id", found)?,
         };
         self.read_envelope(row, spot, &mut event)?;
@@ -138,7 +143,7 @@ impl Block {
             .map_err(|reason| format!("unit: {reason}"))?
             .unwrap_or_default();
         let kind = reading.and_then(|it| self.set_value(kind, it, &mut event));
-        let kind = kind.map_err(|reason| format!("value: {reason}"))?;
+        let kind = kind.map_err(source_texts::message_value_unread)?;
         self.add_marks(kind, row, spot, &mut event);
         match self.event_id.assign(row, spot, &mut event) {
             Err(_) if spot.is_lenient => doubt(&mut event, "event_id"),

@@ -7,10 +7,11 @@ use super::source::{self, SAVE_AS, Source};
 use super::workbook::{
     self, BYTES_MAX, Book, COLUMNS_MAX, MEMORY_MAX, Memory, PACKED_BYTES_MAX, Stop, too_large,
 };
-use super::{Opening, SheetError};
+use super::{Opening, SheetError, texts};
 use calamine::{
     Data, DataRef, Dimensions, Reader as _, SheetType, SheetVisible, Xls, XlsError, XlsOptions,
 };
+use schema::Text;
 use std::fmt::Display;
 use std::io::{BufRead, Cursor, Read as _};
 use std::sync::Arc;
@@ -100,19 +101,18 @@ impl Workbook {
         }
     }
 
-    fn markup(&mut self, sheet: &str, notes: &mut Vec<String>) -> Result<Markup, Stop> {
+    fn markup(&mut self, sheet: &str, notes: &mut Vec<Text>) -> Result<Markup, Stop> {
         match self {
             Self::Xlsx { book, bytes, struck_strings } => {
                 if let Some(markup) = Markup::read(bytes, sheet, struck_strings) {
                     return Ok(markup);
                 }
-                notes.push("whether rows or columns are hidden could not be read".to_owned());
+                notes.push(texts::hiding_unreadable());
                 let merged = book.merge_cells_by_sheet_name(sheet)?;
                 Ok(Markup { has_formulas: true, merged, ..Markup::default() })
             }
             Self::Xls(book) => {
-                let note = "an .xls is read without formats: hidden and struck rows count too";
-                notes.push(note.to_owned());
+                notes.push(texts::xls_without_formats());
                 let merged = book.merge_cells_by_sheet_name(sheet).unwrap_or_default();
                 Ok(Markup { merged, ..Markup::default() })
             }
@@ -124,7 +124,7 @@ impl Workbook {
         &mut self,
         source: &Source,
         sheet: &str,
-        mut notes: Vec<String>,
+        mut notes: Vec<Text>,
     ) -> Result<(Table, Option<String>), SheetError> {
         let stopped = |stop: Stop| match stop {
             Stop::Damaged(error) => damaged(source, &error),
@@ -180,7 +180,7 @@ fn choose(
     source: &Source,
     book: &mut Workbook,
     opening: &Opening<'_>,
-) -> Result<(String, Vec<String>), SheetError> {
+) -> Result<(String, Vec<Text>), SheetError> {
     let all = book.sheets();
     if let Some(named) = opening.sheet {
         let found = all.iter().find(|(name, _)| name.trim().eq_ignore_ascii_case(named.trim()));
@@ -212,10 +212,10 @@ fn choose(
     let mut notes = if others.is_empty() {
         Vec::new()
     } else {
-        vec![format!("sheet {sheet} is read; these have its headings too: {}", others.join(", "))]
+        vec![texts::sheet_chosen(&sheet, others.join(", "))]
     };
     if !worth.1 {
-        notes.push(format!("sheet {sheet} is read, although it is hidden"));
+        notes.push(texts::hidden_sheet_read(&sheet));
     }
     Ok((sheet, notes))
 }

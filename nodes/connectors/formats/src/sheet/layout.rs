@@ -1,9 +1,10 @@
 //! Where in a table its headings stand, and which cell belongs to which.
 
-use super::SheetError;
 use super::cells::clean;
 use super::markup::Markup;
+use super::{SheetError, texts};
 use crate::LineError;
+use schema::Text;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One row as it stands in the file.
@@ -20,7 +21,7 @@ pub(super) type Rows = Box<dyn Iterator<Item = Result<Row, LineError>> + Send>;
 /// What a file holds, before anything is known of its headings.
 pub(super) struct Table {
     pub(super) rows: Rows,
-    pub(super) notes: Vec<String>,
+    pub(super) notes: Vec<Text>,
     /// None in a workbook.
     pub(super) separator: Option<char>,
     pub(super) flaws: Flaws,
@@ -28,14 +29,21 @@ pub(super) struct Table {
 }
 
 /// Why the text of a workbook's cell is not its value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flaw {
-    #[error("is struck through: delete it, or remove the strikethrough")]
     Struck,
-    #[error("is a formula without a result: open the file in a spreadsheet and save it")]
     NoResult,
-    #[error("is merged with a cell of another column: give each column its own value")]
     Merged,
+}
+
+impl Flaw {
+    pub(super) fn text(self) -> Text {
+        match self {
+            Self::Struck => texts::cell_struck(),
+            Self::NoResult => texts::cell_without_result(),
+            Self::Merged => texts::cell_merged(),
+        }
+    }
 }
 
 /// By line and column of the file.

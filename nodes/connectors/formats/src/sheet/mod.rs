@@ -18,16 +18,18 @@ mod numbers;
 mod passed;
 mod source;
 mod text;
+mod texts;
 mod workbook;
 
 pub use cells::{is_formula_error, is_nothing, is_rounded};
-pub use error::{SheetError, Skipped};
+pub use error::{RefusedRow, SheetError, Skipped};
 
 use crate::{Encoding, LineError};
 use layout::{Flaw, Flaws, Layout, Row, Rows, Table, heading_rows};
 use markup::Markup;
 use numbers::Comma;
 use passed::Passed;
+use schema::Text;
 use source::Source;
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -60,9 +62,8 @@ pub struct Sheet {
     above: Vec<String>,
     /// The rows down to the headings, which every printed page may repeat.
     top: Vec<Vec<String>>,
-    refused: Vec<String>,
     comma: Comma,
-    notes: Vec<String>,
+    notes: Vec<Text>,
     /// Rows that were read to know the headings.
     ahead: VecDeque<Result<Row, LineError>>,
     rows: Rows,
@@ -206,12 +207,12 @@ impl Sheet {
         let below_first = good[at + 1..=last].iter();
         let around: Vec<u64> = titles().chain(below_first).map(|row| row.line).collect();
         if !around.is_empty() && !joins_headings {
-            notes.push(format!("what stands around the headings is left out: {}", lines(&around)));
+            notes.push(texts::around_headings_left_out(lines(&around)));
         }
         let above = titles().map(|row| row.cells.join("\t")).collect();
         if !layout.loose.is_empty() {
             let numbers: Vec<String> = layout.loose.iter().map(|at| (at + 1).to_string()).collect();
-            notes.push(format!("columns without a heading are left out: {}", numbers.join(", ")));
+            notes.push(texts::unheaded_columns_left_out(numbers.join(", ")));
         }
         let cells = below.iter().flat_map(|row| &row.cells).map(String::as_str);
         let comma = Comma::of(cells, separator);
@@ -225,7 +226,6 @@ impl Sheet {
         Ok(Self {
             used: used.collect(),
             top: good[..=last].iter().map(|row| row.cells.clone()).collect(),
-            refused: Vec::new(),
             layout,
             above,
             comma,
@@ -260,9 +260,24 @@ impl Sheet {
         self.used = columns;
     }
 
-    /// The cells of the row that was just refused, if it had any.
-    pub fn take_refused(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.refused)
+    /// Like [`Iterator::next`], with the cells and the message of a row that is refused.
+    pub fn next_record(&mut self) -> Option<Result<(u64, Vec<String>), RefusedRow>> {
+        loop {
+            let row = match self.ahead.pop_front().or_else(|| self.rows.next())? {
+                Ok(row) => row,
+                Err(LineError { line, reason }) => {
+                    return Some(Err(RefusedRow { line, cells: Vec::new(), reason }));
+                }
+            };
+            match self.record(&row) {
+                Ok(Some(cells)) => return Some(Ok((row.line, cells))),
+                Ok(None) => {}
+                Err(reason) => {
+                    let cells = self.layout.all_cells(&row);
+                    return Some(Err(RefusedRow { line: row.line, cells, reason }));
+                }
+            }
+        }
     }
 
     pub fn is_workbook(&self) -> bool {
@@ -275,11 +290,11 @@ impl Sheet {
     }
 
     /// What was passed over so far, one short line each. It is whole after the last row.
-    pub fn notes(&self) -> Vec<String> {
-        let passed = self.passed.iter().map(|(what, at)| format!("{}: {}", what.said(), lines(at)));
-        let mut notes: Vec<String> = self.notes.iter().cloned().chain(passed).collect();
+    pub fn notes(&self) -> Vec<Text> {
+        let passed = self.passed.iter().map(|(what, at)| what.note(lines(at)));
+        let mut notes: Vec<Text> = self.notes.iter().cloned().chain(passed).collect();
         if !self.hidden.is_empty() {
-            notes.push(format!("hidden or filtered rows are read too: {}", lines(&self.hidden)));
+            notes.push(texts::hidden_rows_read(lines(&self.hidden)));
         }
         let runs = &self.markup.hidden_columns;
         let hidden: Vec<&str> = self
@@ -288,10 +303,10 @@ impl Sheet {
             .map(|(_, heading)| heading)
             .collect();
         if !hidden.is_empty() {
-            notes.push(format!("hidden columns are read too: {}", hidden.join(", ")));
+            notes.push(texts::hidden_columns_read(hidden.join(", ")));
         }
         if !self.with_errors.is_empty() {
-            notes.push(format!("cells show errors of formulas: {}", lines(&self.with_errors)));
+            notes.push(texts::formula_errors_shown(lines(&self.with_errors)));
         }
         notes
     }
@@ -304,11 +319,11 @@ impl Sheet {
     }
 
     /// Refuses a record with a flaw in a column that is read, and remembers what the notes say of it.
-    fn inspect(&mut self, line: u64, cells: &[String]) -> Result<(), String> {
+    fn inspect(&mut self, line: u64, cells: &[String]) -> Result<(), Text> {
         for (at, heading) in self.used_columns() {
             if let Some(flaw) = self.flaws.get(&(line, at)) {
                 let column = workbook::letters(at as u32);
-                return Err(format!("cell \"{column}{line}\" ({heading}) {flaw}"));
+                return Err(texts::cell_flawed(format!("{column}{line}"), heading, flaw.text()));
             }
         }
         if self.markup.hidden_rows.binary_search(&line).is_ok() {
@@ -329,7 +344,7 @@ impl Sheet {
     }
 
     /// The cells of a record; nothing for a row that is none.
-    fn record(&mut self, row: &Row) -> Result<Option<Vec<String>>, String> {
+    fn record(&mut self, row: &Row) -> Result<Option<Vec<String>>, Text> {
         let first = row.cells.iter().map(|cell| cells::clean(cell)).find(|cell| !cell.is_empty());
         let Some(first) = first else { return Ok(None) };
         // Nobody has said anything in a row of dashes, as some programs write one below the headings.
@@ -346,10 +361,10 @@ impl Sheet {
         let is_below_headings = !std::mem::replace(&mut self.has_begun, true);
         let (has, wants) = (row.cells.len(), self.layout.width);
         if self.layout.has_moved(row) {
-            return Err(format!("the row has {has} cells, the header {wants}"));
+            return Err(texts::row_cells_moved(has, wants));
         }
         let cells = self.layout.cells(row);
-        let mut cells = cells.map_err(|heading| format!("two columns {heading} differ"))?;
+        let mut cells = cells.map_err(texts::twin_columns_differ)?;
         for column in &self.verbatim {
             if let Some(written) = self.layout.written(row, *column) {
                 cells[*column].clone_from(written);
@@ -365,9 +380,7 @@ impl Sheet {
         if has >= wants {
             self.full_rows += 1;
         } else if row.is_unended && self.full_rows > 0 && self.short_rows == 0 {
-            return Err(format!(
-                "the file ends in the middle of this row: it has {has} cells, the header {wants}"
-            ));
+            return Err(texts::file_ends_in_row(has, wants));
         } else {
             self.short_rows += 1;
         }
@@ -387,12 +400,12 @@ fn look_ahead(rows: &mut Rows) -> Vec<Result<Row, LineError>> {
 }
 
 /// The first few by number, and how many more.
-fn lines(at: &[u64]) -> String {
+fn lines(at: &[u64]) -> Text {
     let named: Vec<String> = at.iter().take(LINES_NAMED).map(ToString::to_string).collect();
-    let word = if at.len() == 1 { "line" } else { "lines" };
-    match at.len().saturating_sub(LINES_NAMED) {
-        0 => format!("{word} {}", named.join(", ")),
-        more => format!("{word} {} and {more} more", named.join(", ")),
+    match at.len() {
+        1 => texts::one_line(named.join(", ")),
+        ..=LINES_NAMED => texts::some_lines(named.join(", ")),
+        count => texts::many_lines(named.join(", "), count - LINES_NAMED),
     }
 }
 
@@ -400,20 +413,8 @@ impl Iterator for Sheet {
     type Item = Result<(u64, Vec<String>), LineError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        loop {
-            let row = match self.ahead.pop_front().or_else(|| self.rows.next())? {
-                Ok(row) => row,
-                Err(error) => return Some(Err(error)),
-            };
-            match self.record(&row) {
-                Ok(Some(cells)) => return Some(Ok((row.line, cells))),
-                Ok(None) => {}
-                Err(reason) => {
-                    self.refused = self.layout.all_cells(&row);
-                    return Some(Err(LineError { line: row.line, reason }));
-                }
-            }
-        }
+        let error = |row: RefusedRow| LineError::new(row.line, row.reason);
+        Some(self.next_record()?.map_err(error))
     }
 }
 

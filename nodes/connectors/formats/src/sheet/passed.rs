@@ -1,5 +1,8 @@
 //! Rows of a table that are no records.
 
+use super::texts;
+use schema::Text;
+
 /// Nothing is called so.
 const TOTALS: [&str; 5] = ["合计", "总计", "小计", "总和", "共计"];
 /// Something may be called so, and is then a full record.
@@ -70,12 +73,12 @@ pub(super) enum Passed {
 }
 
 impl Passed {
-    pub(super) const fn said(self) -> &'static str {
+    pub(super) fn note(self, lines: Text) -> Text {
         match self {
-            Self::Total => "totals are left out",
-            Self::Remark => "remarks below the table are left out",
-            Self::Units => "units below the headings are left out",
-            Self::Headings => "headings that come again are left out",
+            Self::Total => texts::totals_left_out(lines),
+            Self::Remark => texts::footers_left_out(lines),
+            Self::Units => texts::units_left_out(lines),
+            Self::Headings => texts::repeated_headings_left_out(lines),
         }
     }
 

@@ -19,7 +19,7 @@ fn open(bytes: &[u8]) -> Sheet {
 }
 
 /// Headings, rows and bad lines, then the notes.
-fn told(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
+fn told(bytes: &[u8]) -> (Vec<String>, Vec<Text>) {
     let mut sheet = open(bytes);
     let mut all = vec![sheet.headings().join("|")];
     all.extend(sheet.by_ref().map(|row| match row {

@@ -3,6 +3,7 @@
 use super::layout::{Flaws, Row, Rows, Table, heading, wanted};
 use super::markup::Markup;
 use super::source::Source;
+use super::texts;
 use super::{Opening, SheetError};
 use crate::csv_rows::{CsvRows, Line};
 use crate::encoding::{Decoded, Encoding};
@@ -29,14 +30,12 @@ pub(super) fn open(
     };
     let mut notes = Vec::new();
     if opening.encoding.is_none() && encoding.name() == encoding_rs::GB18030.name() {
-        notes.push(
-            "it is read as GB18030, as a Chinese Excel writes: check a name in it".to_owned(),
-        );
+        notes.push(texts::read_as_gb18030());
     }
     if let Some(said) = opening.encoding.filter(|said| *said != encoding) {
         // A file of plain ASCII is the same in both.
         let (is, said) = (encoding.name(), said.name());
-        notes.push(format!("it is read as {is}, which it is written in, not as {said}"));
+        notes.push(texts::read_in_own_encoding(is, said));
     }
     let mut lines = TextLines::new(Box::new(Decoded::new(input, encoding)), encoding);
     let (mut ahead, mut bytes) = (VecDeque::new(), 0);

@@ -321,7 +321,9 @@ mod tests {
         let mut sheet = Sheet::read("a.xlsx", &bytes, &opening(None)).unwrap();
         let rows: Vec<String> = sheet
             .by_ref()
-            .map(|row| row.map_or_else(|error| error.reason, |(_, cells)| cells[1].clone()))
+            .map(|row| {
+                row.map_or_else(|error| error.reason.to_string(), |(_, cells)| cells[1].clone())
+            })
             .collect();
         assert_eq!(rows[..3], ["85%", "1940.10", "85"]);
         assert!(rows[3].contains("\"B5\" (beds) is struck through"), "{rows:?}");

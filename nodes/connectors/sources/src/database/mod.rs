@@ -91,7 +91,7 @@ impl Poller {
         if batch.is_position_void() {
             // A wrong date was corrected, or the table was filled anew. Nobody knows which rows the watermark hides, so
             // all are read again.
-            context.record(SourcePosition::default(), String::new()).await?;
+            context.record(SourcePosition::default(), schema::Text::default()).await?;
             return Ok(true);
         }
         let (is_full, watermark_column) = (batch.is_full, batch.watermark_column);
@@ -106,7 +106,7 @@ impl Poller {
             context.record(position, context.state().error).await?;
             return Err(format!("the watermark {time} {IN_THE_FUTURE}").into());
         }
-        context.record(position, String::new()).await?;
+        context.record(position, schema::Text::default()).await?;
         Ok(is_full)
     }
 }

@@ -27,12 +27,12 @@ const kindLabel = labels({
 const amount = ({ policy_id }: Consequence, fen: number | null | undefined): string =>
   policy_id ? (fen === null || fen === undefined ? UNKNOWN : yuan(fen)) : NONE;
 
-export function Consequences({ receipt, notes = [] }: { receipt: Api["ImportReceipt"]; notes?: string[] }): ReactNode {
+export function Consequences({ receipt, remarks = [] }: { receipt: Api["ImportReceipt"]; remarks?: Api["ImportRemark"][] }): ReactNode {
   const { consequences, consequence_totals: totals } = receipt;
   // The check of an import has no number yet.
   const isUndo = receipt.id > 0;
   const title = t(isUndo ? "撤销后的影响" : "导入后的影响", "What would follow");
-  const hidesMoney = notes.some((note) => note.includes("whose money changes is not shown"));
+  const hidesMoney = remarks.some(({ code }) => code === "money_not_shown");
   if (totals.length === 0 && !hidesMoney) return null;
   const change = (fen: number): string => (fen === 0 ? "" : t(`，每月 ${yuan(fen)}`, `, ${yuan(fen)} a month`));
   return (

@@ -7,7 +7,6 @@ import { labels, t } from "../../i18n";
 import { dateTime, HIDDEN, number } from "../../ui/format";
 import { Empty, Panel } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
-import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { NONE } from "./words";
 
@@ -46,7 +45,7 @@ export function LetterTable({ label, letters }: { label: string; letters: Letter
         { title: t("最近一次", "Last"), cell: (letter) => dateTime(letter.last_us) },
         { title: t("渠道", "Came by"), cell: (letter) => doorLabel(letter.door) },
         { title: t("发送方", "Sender"), cell: (letter) => textOf(letter, "source") },
-        { title: t("原因", "Why"), cell: (letter) => <div className="data-text">{explain(textOf(letter, "reason"))}</div> },
+        { title: t("原因", "Why"), cell: (letter) => <div className="data-text">{textOf(letter, "reason")}</div> },
         { title: t("次数", "Times"), numeric: true, cell: (letter) => number(letter.times) },
         { title: t("内容", "Content"), cell: payloadOf },
       ]}

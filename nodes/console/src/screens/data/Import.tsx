@@ -129,7 +129,7 @@ function Decision({ state }: { state: Job }): ReactNode {
         </p>
       )}
       {outcome && <Summary outcome={outcome} />}
-      {outcome && <Consequences receipt={outcome.receipt} notes={outcome.notes} />}
+      {outcome && <Consequences receipt={outcome.receipt} remarks={outcome.remarks} />}
       {outcome && <LeftOut state={state} />}
       <div className="actions">
         <BusyButton isBusy={false} onClick={() => void send(!outcome)}>

@@ -10,37 +10,32 @@ import { HIDDEN, number, percent } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded, More } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
-import { refuse, say } from "./sentences";
 
 type Candidate = Api["MatchCandidate"];
 
 const PAGE = 20;
 const DECIDED = t("已记下。可在导入记录中撤销。", "Decided. It can be undone under Receipts.");
 
-function summaryOf({ summary, hidden }: { summary: string; hidden: string[] }): string {
-  return hidden.includes("summary")
-    ? HIDDEN
-    : say(summary).replace(/ ([FM]) /, (_, sex) => (sex === "F" ? t(" 女 ", " F ") : t(" 男 ", " M ")));
-}
+const summaryOf = ({ summary, hidden }: { summary: string; hidden: string[] }): string =>
+  hidden.includes("summary") ? HIDDEN : summary;
 
-function Evidence({ evidence }: Candidate): ReactNode {
+function Evidence({ evidence, agreements, differences }: Candidate): ReactNode {
+  const parts = [...agreements, ...differences];
+  if (parts.length === 0) return evidence;
   return (
     <div className="d-flex flex-wrap gap-1">
-      {evidence
-        .split(", ")
-        .filter(Boolean)
-        .map((part) => (
-          <Tag key={part} tone={/^same|equal$/.test(part) ? "success" : "warning"}>
-            {say(part)}
-          </Tag>
-        ))}
+      {parts.map((part) => (
+        <Tag key={part} tone={agreements.includes(part) ? "success" : "warning"}>
+          {part}
+        </Tag>
+      ))}
     </div>
   );
 }
 
 function Match({ match }: { match: Api["DoubtfulMatch"] }): ReactNode {
   const decide = (action: string, resident_key = ""): Promise<unknown> =>
-    rpc("Imports/DecideMatch", { id: match.id, action, resident_key }).catch(refuse);
+    rpc("Imports/DecideMatch", { id: match.id, action, resident_key });
   const accept = ({ resident_key }: Candidate): ReactNode => (
     <ActionButton size="sm" className="text-nowrap" run={() => decide("accept", resident_key)} done={DECIDED}>
       {t("是同一人", "The same person")}

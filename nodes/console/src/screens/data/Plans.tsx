@@ -10,7 +10,6 @@ import { FormButton } from "../../ui/FormButton";
 import { Field, type Draft } from "../../ui/forms";
 import { Tag } from "../../ui/layout";
 import { answer, isOf, send, setFiles, type Job } from "./job";
-import { say } from "./sentences";
 import { KINDS, useTitles } from "./words";
 import { useId } from "../../ui/id";
 
@@ -41,18 +40,26 @@ const draftOf = (values: Record<string, string>): Draft => ({ values, set: answe
 export function Questions({ state }: { state: Job }): ReactNode {
   const { questions, answers, plans, running } = state;
   const topicOf = (subject: string): string => subject.slice(subject.lastIndexOf(":") + 1);
-  const isWord = (text: string): boolean => text.startsWith("what does");
   const titleOf = useTitles(
-    questions.flatMap(({ subject, text, choices }) => (isWord(text) || topicOf(subject) === "registration" ? [] : topicOf(subject) === "kind" ? choices : topicOf(subject))),
+    questions.flatMap(({ subject, code, choices }) =>
+      code === "which_kind" ? choices : ["which_column", "which_value"].includes(code) ? topicOf(subject) : [],
+    ),
   );
-  function field({ subject, text, choices }: Api["ImportQuestion"]): ReactNode {
-    const [topic, sheet] = [topicOf(subject), subject.slice(0, isWord(text) ? subject.indexOf(":") : subject.lastIndexOf(":"))];
-    const asked = text.startsWith("which column has")
-      ? t(`哪一列是本人的“${titleOf(topic)}”？`, `Which column has the person's own “${titleOf(topic)}”?`)
-      : text.endsWith("do its rows have?")
-        ? t(`名单上的人属于哪种“${titleOf(topic)}”？`, `Which “${titleOf(topic)}” do its rows have?`)
-        : say(text);
-    const label = topic === "kind" ? titleOf : topic === "datum" ? datumLabel : topic === "registration" ? registrationLabel : (choice: string) => choice;
+  const choiceLabels: Record<string, (choice: string) => string> = {
+    which_kind: titleOf,
+    which_datum: datumLabel,
+    which_registration: registrationLabel,
+  };
+  function field({ subject, text, code, choices }: Api["ImportQuestion"]): ReactNode {
+    const sheet = subject.slice(0, code === "which_meaning" ? subject.indexOf(":") : subject.lastIndexOf(":"));
+    const title = titleOf(topicOf(subject));
+    const asked =
+      code === "which_column"
+        ? t(`哪一列是本人的“${title}”？`, `Which column has the person's own “${title}”?`)
+        : code === "which_value"
+          ? t(`名单上的人属于哪种“${title}”？`, `Which “${title}” do its rows have?`)
+          : text;
+    const label = choiceLabels[code] ?? String;
     const options = choices.map((choice): [string, string] => [choice, label(choice)]);
     return (
       <Field key={subject} draft={draftOf(answers)} name={subject} label={`${sheet}${t("：", ": ")}${asked}`} options={options} />
@@ -86,10 +93,10 @@ export function LeftOut({ state: { files, plans } }: { state: Job }): ReactNode 
   );
 }
 
-/** Declares a column of the site's own, where the node's notes say that it could be kept. */
-function KeepColumn({ heading, notes }: { heading: string; notes: string[] }): ReactNode {
-  const hint = notes.find((note) => note.includes(`to keep ${heading}: hearth site column `));
-  const [, table, guessed = "text"] = /site column (\w+)\.NAME .* --type (\w+)/s.exec(hint ?? "") ?? [];
+/** Declares a column of the site's own, where the node's remarks say that it could be kept. */
+function KeepColumn({ heading, remarks }: { heading: string; remarks: Api["ImportRemark"][] }): ReactNode {
+  const hint = remarks.find((remark) => remark.code === "column_can_be_kept" && remark.arguments[0] === heading);
+  const [, table, guessed = "text"] = hint?.arguments ?? [];
   if (!table || !can("run_feeds") || session.me.area !== "all") return null;
   const types: [string, string][] = [
     ["text", t("文字", "Text")],
@@ -180,7 +187,7 @@ function Sheet({ plan, state, onRemove }: { plan: Plan; state: Job; onRemove: Re
         <div className="actions">
           {headed.map(
             ({ heading, target }) =>
-              target === "unknown" && <KeepColumn key={heading} heading={heading} notes={state.outcome?.notes ?? []} />,
+              target === "unknown" && <KeepColumn key={heading} heading={heading} remarks={state.outcome?.remarks ?? []} />,
           )}
           <TranslateWord plan={plan} />
           {onRemove}

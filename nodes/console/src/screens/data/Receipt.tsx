@@ -11,20 +11,18 @@ import { date, HIDDEN, number } from "../../ui/format";
 import { Facts, Panel, Tag } from "../../ui/layout";
 import { Table } from "../../ui/Table";
 import type { Outcome } from "./job";
-import { say } from "./sentences";
 import { NONE, useTitles } from "./words";
 
 type ImportReceipt = Api["ImportReceipt"];
+type Remark = Api["ImportRemark"];
 type ListCount = "rows" | "rejected" | "held" | "absent" | "ended";
 type TableCount = "added" | "changed" | "unchanged" | "removed" | "superseded";
 
 export const total = ({ lists }: ImportReceipt, field: ListCount): number => lists.reduce((sum, list) => sum + list[field], 0);
 
-const RESPELLED = "the person is known under another spelling of the name";
-
 /** A check does not say whose name or home it would change, except where the names differ. */
-function Overwrites({ receipt, notes }: Outcome): ReactNode {
-  const respelled = remarksOf(notes, receipt).filter(({ text }) => text === say(RESPELLED));
+function Overwrites({ receipt, remarks }: Outcome): ReactNode {
+  const respelled = remarks.filter(({ code }) => code === "name_respelled");
   const changes = receipt.known_people > 0 && receipt.tables.some(({ table, changed }) => ["resident", "household"].includes(table) && changed > 0);
   const rows = respelled.map(({ source, line }) => t(`${source} 第 ${line} 行`, `${source}, line ${line}`)).join(t("、", "; "));
   return (
@@ -40,7 +38,7 @@ function Overwrites({ receipt, notes }: Outcome): ReactNode {
   );
 }
 
-export function Summary({ outcome: { receipt, rejected, notes } }: { outcome: Outcome }): ReactNode {
+export function Summary({ outcome: { receipt, rejected, remarks } }: { outcome: Outcome }): ReactNode {
   const isCheck = receipt.id === 0;
   const [rows, refused, held] = [total(receipt, "rows"), total(receipt, "rejected"), total(receipt, "held")];
   const [absent, ended] = [total(receipt, "absent"), total(receipt, "ended")];
@@ -61,7 +59,7 @@ export function Summary({ outcome: { receipt, rejected, notes } }: { outcome: Ou
           ]}
         />
       </div>
-      {isCheck && <Overwrites receipt={receipt} notes={notes} />}
+      {isCheck && <Overwrites receipt={receipt} remarks={remarks} />}
       {rejected && (
         <div className="alert alert-warning m-0 py-2 heading">
           <span>
@@ -103,30 +101,18 @@ export function Summary({ outcome: { receipt, rejected, notes } }: { outcome: Ou
   );
 }
 
-interface Remark {
-  source: string;
-  line: string;
-  isRejected: boolean;
-  text: string;
-}
-
-/** A note is `SOURCE: line N: rejected: WHY`, the same with `warning`, or `SOURCE: TEXT`. */
-function remarksOf(notes: string[], { lists }: ImportReceipt): Remark[] {
-  const remarks = notes
-    .filter((note) => !note.includes(": hearth site column "))
-    .map((note): Remark => {
-      const [, origin = "", line = "", kind, text = note] =
-        /^(.*?): (?:line (\d+): (rejected|warning): )?(.*)$/s.exec(note) ?? [];
-      const source = ["skipped", "warning"].includes(origin) ? "" : (lists.find(({ plan }) => plan === origin)?.source ?? origin);
-      return { source, line, isRejected: kind === "rejected" || text.startsWith("rejected: "), text: say(text) };
-    });
-  return remarks.sort((a, b) => Number(b.isRejected) - Number(a.isRejected));
+/** Rejections come first. A column that can be kept has a button instead. */
+function remarksOf({ remarks, receipt: { lists } }: Outcome): Remark[] {
+  return remarks
+    .filter(({ code }) => code !== "column_can_be_kept")
+    .map((remark) => ({ ...remark, source: lists.find(({ plan }) => plan === remark.source)?.source ?? remark.source }))
+    .sort((a, b) => Number(b.is_rejection) - Number(a.is_rejection));
 }
 
 function Remarks({ remarks }: { remarks: Remark[] }): ReactNode {
   const title = t("退回的行和提示", "Rejected rows and warnings");
-  const kind = ({ isRejected }: Remark): ReactNode =>
-    isRejected ? <Tag tone="danger">{t("退回", "Rejected")}</Tag> : <Tag>{t("提示", "Warning")}</Tag>;
+  const kind = ({ is_rejection }: Remark): ReactNode =>
+    is_rejection ? <Tag tone="danger">{t("退回", "Rejected")}</Tag> : <Tag>{t("提示", "Warning")}</Tag>;
   return (
     <Panel title={title} className="data-table">
       <Table
@@ -143,7 +129,8 @@ function Remarks({ remarks }: { remarks: Remark[] }): ReactNode {
   );
 }
 
-export function Receipt({ receipt, notes }: Outcome): ReactNode {
+export function Receipt(outcome: Outcome): ReactNode {
+  const { receipt } = outcome;
   const { lists, tables, absent } = receipt;
   const titleOf = useTitles(tables.map(({ table }) => table));
   const ofList = (title: string, field: ListCount) => ({
@@ -156,7 +143,7 @@ export function Receipt({ receipt, notes }: Outcome): ReactNode {
     numeric: true,
     cell: (table: Api["ImportedTable"]) => number(table[field]),
   });
-  const [remarks, unnamed] = [remarksOf(notes, receipt), total(receipt, "absent") - absent.length];
+  const [remarks, unnamed] = [remarksOf(outcome), total(receipt, "absent") - absent.length];
   return (
     <>
       {remarks.length > 0 && <Remarks remarks={remarks} />}

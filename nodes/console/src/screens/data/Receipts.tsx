@@ -16,7 +16,6 @@ import { Table } from "../../ui/Table";
 import { Consequences } from "./Consequences";
 import { job, startOver } from "./job";
 import { Receipt, total } from "./Receipt";
-import { refuse } from "./sentences";
 import { useTitles } from "./words";
 
 type ImportReceipt = Api["ImportReceipt"];
@@ -77,7 +76,7 @@ function UndoDialog({ receipt, onClose }: { receipt: ImportReceipt; onClose: () 
   const check = useRpc("Imports/Undo", { id, check: true }, { staleTime: 0 });
   const action = useAction();
   async function undo(): Promise<void> {
-    await askFirst("Imports/Undo", { id }).catch(refuse);
+    await askFirst("Imports/Undo", { id });
     onClose();
     if (job.get().outcome?.receipt.id === id) startOver();
   }
@@ -195,7 +194,7 @@ export function SavedReceipt({ id }: { id: number }): ReactNode {
                 ]}
               />
             </Panel>
-            <Receipt receipt={receipt} notes={[]} />
+            <Receipt receipt={receipt} remarks={[]} />
           </>
         ) : (
           missing

@@ -9,7 +9,6 @@ import { dateTime, duration, number } from "../../ui/format";
 import { FormButton } from "../../ui/FormButton";
 import { Field, useDraft } from "../../ui/forms";
 import { Dialog, Facts, Tag } from "../../ui/layout";
-import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { eventKindLabel, kindLabel } from "../desk/words";
 
@@ -51,7 +50,7 @@ function Outcome({ preview: { events, cases, problems } }: { preview: Api["Messa
   return (
     <div className="stack" role="status">
       {problems.map((problem, at) => (
-        <p key={at} className="alert alert-danger m-0 text-break">{t("无法读取：", "Not understood: ")}{explain(problem)}</p>
+        <p key={at} className="alert alert-danger m-0 text-break">{t("无法读取：", "Not understood: ")}{problem}</p>
       ))}
       <Table
         label={t("将产生的事件", "Events")}

@@ -10,7 +10,6 @@ import { ActionButton } from "../../ui/actions";
 import { dateTime, number, UNKNOWN } from "../../ui/format";
 import { Empty, Panel, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
-import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { LetterTable } from "./DeadLetters";
 import { Preview, SourceForm, TRANSPORTS } from "./SourceForm";
@@ -22,7 +21,7 @@ const POLLING = { refetchInterval: 3000 };
 const transportLabel = labels({ ...TRANSPORTS, database: t("数据库", "Database"), folder: t("文件夹", "Folder") });
 
 function stateOf({ state, error }: Status): ReactNode {
-  if (error) return <div className="data-text"><Tag tone="danger">{t("故障", "Failing")}</Tag> {explain(error)}</div>;
+  if (error) return <div className="data-text"><Tag tone="danger">{t("故障", "Failing")}</Tag> {error}</div>;
   return state === "ok" ? <Tag tone="success">{t("正常", "Working")}</Tag> : <Tag>{t("等待中", "Waiting")}</Tag>;
 }
 

@@ -5,14 +5,13 @@ import { fromBase64, toBase64 } from "../../api/files";
 import { refresh } from "../../api/queries";
 import { t } from "../../i18n";
 import { Store } from "../../store";
-import { reword } from "./sentences";
 
 const PART_BYTES = 1 << 20;
 const REMARKS = 100;
 
 export interface Outcome {
   receipt: Api["ImportReceipt"];
-  notes: string[];
+  remarks: Api["ImportRemark"][];
   /** The workbook of rejected rows. */
   rejected?: Blob;
 }
@@ -126,18 +125,18 @@ export async function send(isCheck: boolean): Promise<void> {
   addEventListener("beforeunload", askBeforeLeaving);
   try {
     const messages = await messagesOf(job.get(), isCheck, (share) => report("reading", share));
-    const [notes, workbook]: [string[], BlobPart[]] = [[], []];
+    const [remarks, workbook]: [Outcome["remarks"], BlobPart[]] = [[], []];
     for await (const message of rpcStream("Imports/Import", messages)) {
       const { plans, stage, receipt, rejected_workbook } = message;
       if (plans.length > 0) update({ plans });
       if (plans.length > 0 || receipt) ask(receipt?.new_words ?? plans.flatMap((plan) => plan.questions));
       if (stage) report(stage, message.done / (message.total || 1));
       if (rejected_workbook) workbook.push(fromBase64(rejected_workbook));
-      notes.push(...message.notes);
-      if (receipt) update({ outcome: { receipt, notes, rejected: workbook.length > 0 ? new Blob(workbook) : undefined } });
+      remarks.push(...message.remarks);
+      if (receipt) update({ outcome: { receipt, remarks, rejected: workbook.length > 0 ? new Blob(workbook) : undefined } });
     }
   } catch (failure) {
-    update({ error: reword(failure) });
+    update({ error: failure });
   }
   removeEventListener("beforeunload", askBeforeLeaving);
   update({ running: undefined });

@@ -2,7 +2,6 @@
 
 import { type ReactNode } from "react";
 import { rpc, type Api } from "../../api/client";
-import { useRpc } from "../../api/queries";
 import { actor, can, staffName } from "../../api/session";
 import { t } from "../../i18n";
 import { ActionButton } from "../../ui/actions";
@@ -11,11 +10,10 @@ import { Field, Form, useDraft } from "../../ui/forms";
 import { Panel, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
-import { callees, CallList, RevealButton, useReveal, type Callee } from "../people/CallList";
-import { joined } from "../people/describe";
-import { oldestFirst, sourceOf, type Case } from "./facts";
-import { shortName } from "./History";
-import { CALL_RESULTS, callResultLabel, roleLabel } from "./phrases";
+import { CallList, RevealButton, useReveal, type Callee } from "../people/CallList";
+import type { Case } from "./facts";
+import { calleeName, useCallees } from "./names";
+import { CALL_RESULTS, callResultLabel } from "./phrases";
 import { useId } from "../../ui/id";
 
 const LOGGED = t("通话已记录", "The call is logged");
@@ -25,12 +23,6 @@ const EMERGENCY = [
   t("物业", "Property office"),
   t("燃气公司", "Gas company"),
 ];
-
-/** The resident whom a case is about. Where no home is known, the case has its device's or source's key instead. */
-function residentOf(alert: Case): string {
-  const isPerson = alert.resident_key !== "" && !alert.devices.includes(alert.resident_key) && !sourceOf(alert);
-  return isPerson ? alert.resident_key : (oldestFirst(alert)[0]?.resident_key ?? "");
-}
 
 function logCall(alert: Case, call: { whom: string; result: string; note?: string }, id: string): Promise<Case> {
   return rpc("Alerts/LogCall", { ...call, alert_id: alert.alert_id, actor: actor(), action_id: id });
@@ -62,12 +54,6 @@ function CallForm({ alert, people }: { alert: Case; people: Callee[] }): ReactNo
 
 function CallLog({ alert, people }: { alert: Case; people: Callee[] }): ReactNode {
   const isHidden = alert.hidden.includes("calls.result");
-  function whom({ whom }: Api["CaseCall"]): string {
-    const known = people.find((each) => each.key === whom);
-    if (isHidden) return HIDDEN;
-    const name = known?.name || known?.telephone || shortName(alert, whom);
-    return joined(known && !name.startsWith(known.relation) && known.relation, name);
-  }
   const result = (call: Api["CaseCall"]): ReactNode =>
     isHidden ? (
       HIDDEN
@@ -83,7 +69,7 @@ function CallLog({ alert, people }: { alert: Case; people: Callee[] }): ReactNod
       empty={<p className="text-body-secondary m-0">{t("还没有通话记录。", "No call is logged yet.")}</p>}
       columns={[
         { title: t("通话时间", "Called at"), cell: (call) => timeWithSeconds(call.at_us) },
-        { title: t("对象", "Whom"), cell: whom },
+        { title: t("对象", "Whom"), cell: (call) => (isHidden ? HIDDEN : calleeName(alert, people, call.whom)) },
         { title: t("结果", "Result"), cell: result },
         { title: t("记录人", "By"), cell: (call) => staffName(call.actor) },
       ]}
@@ -92,19 +78,9 @@ function CallLog({ alert, people }: { alert: Case; people: Callee[] }): ReactNod
 }
 
 export function Calls({ alert }: { alert: Case }): ReactNode {
-  const resident = can("see_people") ? residentOf(alert) : "";
-  const portrait = useRpc("People/GetPortrait", { resident_key: resident }, { enabled: resident !== "", staleTime: 60_000 });
+  const { resident, portrait, people } = useCallees(alert);
   const identities = useReveal();
-  const people = portrait.data ? callees(portrait.data) : [];
-  // Without a known wearer, it may be about anybody in a shared home.
-  if (people[0] && !alert.is_personal && alert.occupants.length > 1) people[0].relation = t("住户", "occupant");
   const inHome = [...new Set([resident, ...alert.occupants.map((each) => each.resident_key)])];
-  for (const { person, role, level, is_barred } of alert.told) {
-    const isListed = person === role || role === "fallback" || people.some((each) => each.key === person);
-    const isRelative = level === 1 && role !== "volunteer" && portrait.data !== undefined;
-    const detail = isRelative ? t("同住人的联系人", "a housemate's contact") : shortName(alert, person);
-    if (!is_barred && !isListed) people.push({ key: person, relation: roleLabel(role), detail });
-  }
   const mayLog = can("work_on_cases");
   const quickLog = ({ key }: Callee): ReactNode =>
     ["reached", "no_answer"].map((result) => (

@@ -17,8 +17,9 @@ import { Span } from "../people/Span";
 import { Actions } from "./Actions";
 import { Calls } from "./Calls";
 import { casePath, hasNewAlarm, isOpen, isUntaken, occupantsText, placeText, positionAge, positionText, useNow, type Case } from "./facts";
-import { History, nameWithRole, recipients } from "./History";
-import { actionLabel, checkInLabel, conditionLabel, outcomeLabel, reasonText } from "./phrases";
+import { History, recipients } from "./History";
+import { nameWithRole } from "./names";
+import { actionLabel, checkInLabel, conditionLabel, outcomeLabel, withLocalTimes } from "./phrases";
 import { Deadline, GradeTag } from "./QueueRow";
 import { gradeTone, kindLabel, stateLabel } from "./words";
 
@@ -114,7 +115,7 @@ function CaseFacts({ alert, now }: { alert: Case; now: number }): ReactNode {
         shown("outcome") !== "" && [t("结果", "Outcome"), outcomeLabel(shown("outcome"))],
         shown("reference") !== "" && [t("附件编号", "Reference"), shown("reference")],
         alert.missed.length > 0 && [t("超时环节", "Missed"), late(joined(...alert.missed.map(actionLabel)))],
-        alert.doubt !== "" && [t("存疑", "Doubtful"), reasonText(alert.doubt)],
+        alert.doubt !== "" && [t("存疑", "Doubtful"), withLocalTimes(alert.doubt)],
         alert.suppressed_by !== "" && [t("不通知，缘由", "Suppressed by"), alert.suppressed_by],
         alert.merged_into !== "" && [t("已并入", "Merged into"), <Link to={casePath(alert.merged_into)}>{alert.merged_into}</Link>],
         alert.reopened > 0 && [t("重开次数", "Reopened"), number(alert.reopened)],

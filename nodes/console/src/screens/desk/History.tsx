@@ -5,33 +5,17 @@ import type { Api } from "../../api/client";
 import { t } from "../../i18n";
 import { HIDDEN, number, timeWithSeconds } from "../../ui/format";
 import { Panel, Tag } from "../../ui/layout";
-import { explain } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
-import { joined, nameText } from "../people/describe";
+import { joined } from "../people/describe";
 import type { Case } from "./facts";
-import { deedText, levelLabel, momentText, reasonText, receiptLabel, roleLabel } from "./phrases";
+import { calleeName, nameWithRole, useCallees } from "./names";
+import { levelLabel, momentText, receiptLabel, roleLabel, withLocalTimes } from "./phrases";
 import { workLabel } from "./words";
 
 export const recipients = (alert: Case): Api["Told"][] => alert.told.filter((each) => !each.is_barred);
 
-/** A key that an import has made says nothing to a reader. */
-const MADE_KEY = /^(?:c-[0-9a-z]{8,}|[0-9a-f]{16,})$/;
-
-/** An occupant by their name, and a contact by their role, which is numbered if several have it. */
-export function shortName(alert: Case, person: string): string {
-  const occupant = alert.occupants.find((each) => each.resident_key === person);
-  if (occupant) return nameText(occupant);
-  if (!MADE_KEY.test(person)) return roleLabel(person);
-  const role = alert.told.find((each) => each.person === person)?.role;
-  if (!role) return `${t("联系人", "contact")} …${person.slice(-4)}`;
-  const alike = [...new Set(alert.told.filter((each) => each.role === role).map((each) => each.person))];
-  return alike.length > 1 ? `${roleLabel(role)} ${alike.indexOf(person) + 1}` : roleLabel(role);
-}
-
-export function nameWithRole(alert: Case, person: string, role: string): string {
-  const name = shortName(alert, person);
-  return role && !name.startsWith(roleLabel(role)) ? `${name} (${roleLabel(role)})` : name;
-}
+/** The node puts a person's key between Unicode isolates, and so the role that may follow it. A note has none. */
+const PERSON = /\u2068([^\u2069]*)\u2069(?:\u2068(?: \(|（)([^\u2069]*)[)）]\u2069)?/gu;
 
 function delivery(told: Api["Told"]): ReactNode {
   if (told.receipt === "failed") return <Tag tone="danger">{receiptLabel(told.receipt)}</Tag>;
@@ -47,18 +31,21 @@ function delivery(told: Api["Told"]): ReactNode {
   const attempts = told.attempts > 0 && t(`已尝试 ${told.attempts} 次`, `${told.attempts} attempts`);
   return (
     <>
-      <Tag tone="warning">{t("未送达", "Not delivered")}</Tag> {joined(attempts, explain(told.error))}
+      <Tag tone="warning">{t("未送达", "Not delivered")}</Tag> {joined(attempts, told.error)}
     </>
   );
 }
 
 export function History({ alert }: { alert: Case }): ReactNode {
+  const { people } = useCallees(alert);
   function what(step: Api["Transition"]): string {
     if (!step.reason && alert.hidden.includes("history.reason")) return HIDDEN;
-    const named = step.reason.replace(/([\w.@-]+)(?: \((\w+)\))?/g, (all, person: string, role = "") =>
-      alert.told.some((each) => each.person === person) && (role || MADE_KEY.test(person)) ? nameWithRole(alert, person, role) : all,
+    const named = step.reason.replace(PERSON, (_, person: string, role = "") =>
+      alert.calls.some((call) => call.at_us === step.at_us && call.whom === person)
+        ? calleeName(alert, people, person)
+        : nameWithRole(alert, person, role),
     );
-    return step.actor_role === "machine" ? reasonText(named) : deedText(named);
+    return step.actor_role === "machine" ? withLocalTimes(named) : named;
   }
   const older = number(alert.history_left_out);
   return (

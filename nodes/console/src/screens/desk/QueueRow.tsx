@@ -7,7 +7,7 @@ import { Tag } from "../../ui/layout";
 import { inLanguage } from "../../ui/places";
 import { joined } from "../people/describe";
 import { hasNewAlarm, isOpen, isOverdue, isSilent, isUntaken, occupantsText, shortPlaceText, type Case } from "./facts";
-import { shortName } from "./History";
+import { shortName } from "./names";
 import { gradeLabel, gradeTone, kindLabel, stateLabel } from "./words";
 
 export function GradeTag({ alert }: { alert: Case }): ReactNode {

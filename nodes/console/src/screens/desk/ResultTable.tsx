@@ -3,7 +3,7 @@ import { Link } from "wouter";
 import { t } from "../../i18n";
 import { number } from "../../ui/format";
 import { Tag } from "../../ui/layout";
-import { explain } from "../../ui/sentences";
+import { errorText } from "../../ui/sentences";
 import { Table } from "../../ui/Table";
 import { joined } from "../people/describe";
 import type { Results } from "./act";
@@ -21,7 +21,7 @@ export function ResultTable({ cases, results }: { cases: Case[]; results: Result
     return (
       result && (
         <>
-          <Tag tone="danger">{t("未记录", "Not recorded")}</Tag> {explain(result)}
+          <Tag tone="danger">{t("未记录", "Not recorded")}</Tag> {errorText(result)}
         </>
       )
     );

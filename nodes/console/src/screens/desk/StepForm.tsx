@@ -12,7 +12,7 @@ import { Field, Form, useDraft } from "../../ui/forms";
 import { Loaded } from "../../ui/Loaded";
 import type { Step } from "./act";
 import { isAlarm, isOpen, placeText, type Case } from "./facts";
-import { nameWithRole } from "./History";
+import { nameWithRole } from "./names";
 import { actionLabel, BY_TELEPHONE, levelLabel, OUTCOMES, roleLabel, SETTLED } from "./phrases";
 import { kindLabel } from "./words";
 

@@ -5,17 +5,21 @@ import { ApiError, newId, rpc, type Input } from "../../api/client";
 import { actor } from "../../api/session";
 import { t } from "../../i18n";
 import type { Case } from "./facts";
-import { refuse } from "./sentences";
 
 export type Step = Input<"Alerts/Act">;
+
+function isTaken({ body }: ApiError): boolean {
+  const [, , state] = body?.arguments ?? [];
+  return body?.error_code === "case_with_colleague" || (body?.error_code === "other_action_required" && state !== "closed");
+}
 
 /** The node refuses it if the case has changed since `seen`. `id` makes it idempotent. */
 export function act(seen: Pick<Case, "alert_id" | "revision">, step: Step, id: string): Promise<Case> {
   const { alert_id, revision } = seen;
   return rpc("Alerts/Act", { ...step, alert_id, revision, actor: actor(), action_id: `${id}-${step.action}` }).catch((error: unknown) => {
-    const isTaken = error instanceof ApiError && step.action === "ack" && /acknowledged already|a colleague has acted/.test(error.message);
-    if (isTaken) throw new ApiError(error.status, t("同事已先受理了这条预警。", "A colleague has taken this case already."));
-    return refuse(error);
+    if (step.action === "ack" && error instanceof ApiError && isTaken(error))
+      throw new ApiError(error.status, t("同事已先受理了这条预警。", "A colleague has taken this case already."));
+    throw error;
   });
 }
 

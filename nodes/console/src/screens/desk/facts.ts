@@ -37,9 +37,9 @@ export function isOverdue(alert: Case, now: number): boolean {
   return alert.due_us < now || alert.missed.includes(alert.awaited) || (isUntaken(alert, now) && alert.missed.length > 0);
 }
 
-/** The cases that ring, by rank and then the newest first. A node of an earlier release gives only the severity. */
+/** The cases that ring, by rank and then the newest first. */
 export function urgent(all: Iterable<Case>, now: number): Case[] {
-  const waiting = [...all].filter((alert) => (alert.rings || alert.severity === "critical") && isUntaken(alert, now));
+  const waiting = [...all].filter((alert) => alert.rings && isUntaken(alert, now));
   return waiting.sort((a, b) => a.rank - b.rank || b.unanswered_since_us - a.unanswered_since_us || (a.alert_id < b.alert_id ? 1 : -1));
 }
 

@@ -8,7 +8,6 @@ import { useStore } from "../../store";
 import { ActionButton } from "../../ui/actions";
 import { dateTime } from "../../ui/format";
 import { Empty, Tag } from "../../ui/layout";
-import { explain } from "../../ui/sentences";
 import { joined } from "../people/describe";
 import { titleOf, useScales } from "./Assessment";
 import { discard, outbox, receipts, retry, type Entry, type Receipt } from "./outbox";
@@ -49,7 +48,7 @@ function Waiting({ entry }: { entry: Entry }): ReactNode {
         <>
           <p className="alert alert-danger my-1 py-2">
             {t("退回原因：", "Why: ")}
-            {explain(refusal)}
+            {refusal}
           </p>
           {open.length > 0 && (
             <p className="mb-1">

@@ -2,7 +2,6 @@
 
 import { useState, type ReactNode } from "react";
 import { Button } from "react-bootstrap";
-import { ApiError } from "../../api/client";
 import { askFirst } from "../../api/protection";
 import { actor } from "../../api/session";
 import { t } from "../../i18n";
@@ -98,18 +97,6 @@ function rollback(versions: Version[]): Step[] {
   return [{ action: "rollback", effect }];
 }
 
-/** The node ends a gate's refusal with advice for the command line. This form has a box for that. */
-function refuseWithOwnAdvice(error: unknown): never {
-  if (!(error instanceof ApiError) || !error.message.includes("--force")) throw error;
-  const cause = error.message.replace(/[;:][^;:]*--force.*$/s, "");
-  throw new Error(
-    t(
-      `此版本未达到门槛，没有执行。请等它达到门槛，或勾选“即使未达到门槛也执行”。（${cause}）`,
-      `${cause}. Wait until the version passes, or tick “Override the gates”.`,
-    ),
-  );
-}
-
 const KILL: Step = {
   action: "kill",
   isGrave: true,
@@ -148,7 +135,7 @@ function StepForm({ step, of, active, onDone }: Props & { onDone: () => void }):
       share: Number(values.share),
       force: isTicked && !isUncompared,
       accept_not_compared: isTicked && isUncompared,
-    }).catch(refuseWithOwnAdvice);
+    });
     onDone();
   }
   return (

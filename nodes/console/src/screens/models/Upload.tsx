@@ -9,7 +9,6 @@ import { FileDrop } from "../../ui/FileDrop";
 import { number } from "../../ui/format";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Dialog } from "../../ui/layout";
-import { explain } from "../../ui/sentences";
 import { pathOf, StateTag, type Version } from "./versions";
 import { modelLabel } from "./words";
 
@@ -53,7 +52,7 @@ function Pushed({ version }: { version: Version }): ReactNode {
           <strong>{t("请告知批准人", "Tell whoever approves it")}</strong>
           <ul className="m-0">
             {version.notes.map((note) => (
-              <li key={note}>{explain(note)}</li>
+              <li key={note}>{note}</li>
             ))}
           </ul>
         </div>

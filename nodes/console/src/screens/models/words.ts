@@ -79,6 +79,9 @@ export const actionLabel = labels({
   retire: t("退役", "Retire"),
   kill: t("紧急停用", "Switch off"),
   revive: t("恢复使用", "Switch on"),
+  tag: t("修改标签", "Change tags"),
+  alias: t("设置别名", "Set an alias"),
+  unalias: t("删除别名", "Remove an alias"),
 });
 
 export const entityLabel = labels({

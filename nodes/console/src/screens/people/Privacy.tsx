@@ -12,12 +12,18 @@ import { number } from "../../ui/format";
 import { Field, Form, useDraft } from "../../ui/forms";
 import { Panel, Tag } from "../../ui/layout";
 import { Table } from "../../ui/Table";
-import { consequenceText, fateLabel } from "./consequences";
 import { asData, asText, readDictionary, readRecords, SHARED, tableTitle, type Records } from "./copy";
 import { joined } from "./describe";
 
 const REQUESTS = { restrict: t("限制处理", "Restrict"), lift: t("解除限制", "Lift the restriction"), erase: t("删除", "Erase") };
 const requestLabel = labels(REQUESTS);
+
+const fateLabel = labels({
+  erased: t("删除", "Erased"),
+  blanked: t("清除文字", "Blanked"),
+  digest: t("只留摘要", "Digest only"),
+  kept: t("保留", "Kept"),
+});
 
 /** A table is shown by its name until its title has arrived. */
 function useTableTitle(tables: string[]): (table: string) => string {
@@ -83,7 +89,7 @@ function send(resident_key: string, { request, reason }: Order, dry_run: boolean
 }
 
 const whyText = (line: Api["ReceiptLine"]): string =>
-  joined(consequenceText(line.why), line.until && t(`至 ${line.until}`, `until ${line.until}`));
+  joined(line.why, line.until && t(`至 ${line.until}`, `until ${line.until}`));
 
 /** Of a dry run, or of what was done. */
 function Receipt({ order, receipt, children }: { order: Order; receipt: Api["PersonReceipt"]; children: ReactNode }): ReactNode {
@@ -95,7 +101,7 @@ function Receipt({ order, receipt, children }: { order: Order; receipt: Api["Per
     : t(`尚未执行。“${name}”的后果如下`, `Nothing is done yet. “${name}” would do this`);
   function download(): void {
     const lines = receipt.lines.map((line) => joined(title(line.table), String(line.rows), fateLabel(line.outcome), whyText(line)));
-    const text = [`${heading} ${receipt.resident_key}`, ...receipt.consequences.map(consequenceText), "", ...lines].join("\n");
+    const text = [`${heading} ${receipt.resident_key}`, ...receipt.consequences, "", ...lines].join("\n");
     save(new Blob([text], { type: "text/plain;charset=utf-8" }), `${receipt.resident_key}-${order.request}.txt`);
   }
   return (
@@ -104,7 +110,7 @@ function Receipt({ order, receipt, children }: { order: Order; receipt: Api["Per
         <strong>{heading}</strong>
         <ul className="mb-0 ps-3">
           {receipt.consequences.map((text) => (
-            <li key={text}>{consequenceText(text)}</li>
+            <li key={text}>{text}</li>
           ))}
         </ul>
       </div>

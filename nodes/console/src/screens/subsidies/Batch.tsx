@@ -15,7 +15,6 @@ import { wasSent } from "./Batches";
 import { BatchLines, useReview } from "./BatchLines";
 import { BatchSteps } from "./BatchSteps";
 import { budgetsOf } from "./Funds";
-import { say } from "./sentences";
 import { batchLabel, stateTone } from "./words";
 
 type PayoutBatch = Api["PayoutBatch"];
@@ -49,7 +48,7 @@ function Outcome({ response }: { response: Api["StepPayoutResponse"] }): ReactNo
       )}
       <ul className="subsidies-list">
         {odd.slice(0, ODD_SHOWN).map((line, at) => (
-          <li key={at}>{say(line)}</li>
+          <li key={at}>{line}</li>
         ))}
         {oddCount > ODD_SHOWN && <li>{t(`另有 ${number(oddCount - ODD_SHOWN)} 笔`, `${number(oddCount - ODD_SHOWN)} more`)}</li>}
       </ul>
@@ -64,9 +63,7 @@ function Details({ batch, accounts }: { batch: PayoutBatch; accounts: Api["Accou
   const budgets = budgetsOf(accounts).filter((budget) => batch.month.startsWith(budget.year));
   const left = (policy: string): number => budgets.find((budget) => budget.policy_id === policy)?.left ?? 0;
   const short = totals.filter((total) => batch.state === "drafted" && total.kind === "policy" && total.fen > left(total.name));
-  // Warnings about marked lines are shown as the marks themselves.
-  const warnings = [...(review.data?.warnings ?? []), ...(response?.warnings ?? [])].filter((text) => !text.startsWith("lines "));
-  const named = (text: string): string => say(text.replace(/(?<=budget of )\S+/, nameOf));
+  const warnings = [...(review.data?.notes ?? []), ...(response?.notes ?? [])];
   const lines = (count: number): string => t(`${number(count)} 笔`, number(count));
   return (
     <>
@@ -90,7 +87,7 @@ function Details({ batch, accounts }: { batch: PayoutBatch; accounts: Api["Accou
           {batch.state !== "cancelled" && <Progression label={t("发放进度", "Progress")} stages={stagesOf(batch)} />}
           {[...new Set(warnings)].map((text) => (
             <p key={text} className="alert alert-warning m-0 py-2">
-              {named(text)}
+              {text}
             </p>
           ))}
           {short.map(({ name, fen }) => (

@@ -19,7 +19,6 @@ import { ClaimSteps } from "./ClaimSteps";
 import { Documents } from "./Documents";
 import { Entitlement, missingText } from "./Entitlement";
 import { amountOf, communityOf, Deadline } from "./Queue";
-import { say } from "./sentences";
 import { channelLabel, groundLabel, NONE, paysLabel, stageLabel, stateLabel, stateTone } from "./words";
 
 type SubsidyClaim = Api["SubsidyClaim"];
@@ -41,9 +40,9 @@ function stagesOf({ stages }: Details, claim: SubsidyClaim, steps: string[]): St
 
 function Notices({ claim }: { claim: SubsidyClaim }): ReactNode {
   const notices: [string, string][] = [
-    [t("待另一人复审", "A second person has to confirm"), claim.proposal_number ? say(claim.proposal) || HIDDEN : ""],
-    [t("请核对", "Please check"), say(claim.look)],
-    [t("批准前须等待", "A grant waits for"), claim.waits_for.startsWith("the step") ? "" : say(claim.waits_for)],
+    [t("待另一人复审", "A second person has to confirm"), claim.proposal_number ? claim.proposal || HIDDEN : ""],
+    [t("请核对", "Please check"), claim.look],
+    [t("批准前须等待", "A grant waits for"), claim.next_step ? "" : claim.waits_for],
     [t("缺少信息", "Facts are missing"), claim.missing.map(missingText).join("\n")],
     [t("多发待追回", "Overpaid"), claim.overpaid_fen > 0 ? yuan(claim.overpaid_fen) : ""],
   ];
@@ -119,8 +118,8 @@ function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }):
   const hidden = [...claim.hidden, ...details.hidden];
   const lists: [string, string, string[]][] = [
     ["facts", t("申报的情况", "Declared facts"), claim.facts.map((fact) => fact.replace("=", t("：", ": ")))],
-    ["objections", t("申诉", "Objections"), claim.objections.map(say)],
-    ["challenges", t("群众异议", "Challenges"), details.challenges.map(say)],
+    ["objections", t("申诉", "Objections"), claim.objections],
+    ["challenges", t("群众异议", "Challenges"), details.challenges],
   ];
   const withheld = [...lists, ["months", t("各月金额", "Months")] as const].filter(([field]) => hidden.includes(field));
   const [from, until] = [claim.from_month, claim.until_month];
@@ -145,7 +144,7 @@ function Dossier({ details, claim }: { details: Details; claim: SubsidyClaim }):
                 t("发放期间", "Period"),
                 until ? t(`${from} 至 ${until}`, `${from} to ${until}`) : t(`${from} 起`, `from ${from}`),
               ],
-              claim.due !== "" && [t("期限", "Deadline"), <Deadline due={claim.due} />],
+              claim.due !== "" && [t("期限", "Deadline"), <Deadline claim={claim} />],
               claim.review_due !== "" && [t("下次复核", "Next review"), claim.review_due],
               claim.proof_of_life_due !== "" && [t("下次生存认证", "Next proof of life"), claim.proof_of_life_due],
               claim.confirmed_by !== "" && [t("最近一次复审人", "Last confirmed by"), staffName(claim.confirmed_by)],

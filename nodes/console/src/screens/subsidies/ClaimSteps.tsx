@@ -10,7 +10,6 @@ import { Field } from "../../ui/forms";
 import { fenOf, stepClaim, thisMonth, today, usePerson } from "./api";
 import { ClaimCost } from "./Cost";
 import { declared, FactFields } from "./FactFields";
-import { say } from "./sentences";
 import { REASON, stageLabel } from "./words";
 
 type SubsidyClaim = Api["SubsidyClaim"];
@@ -31,7 +30,6 @@ interface Step {
   reason?: string | null;
 }
 
-const isOpen = (objection: string): boolean => /^\S+ \(open\)/.test(objection);
 const isRunning = (claim: SubsidyClaim): boolean => ["granted", "held"].includes(claim.state);
 
 const day = (label: string) => ({
@@ -42,13 +40,13 @@ const month = (label: string) => <Field name="month" type="month" placeholder={t
 const amount = (label: string) => <Field name="amount" inputMode="decimal" label={label} required />;
 
 /** For whoever takes applications. */
-function casework({ challenges }: Api["ClaimDetails"], claim: SubsidyClaim, facts: ReactNode): (Step | false)[] {
-  const stage = /^the step (\w+)/.exec(claim.waits_for)?.[1];
+function casework({ has_open_challenge }: Api["ClaimDetails"], claim: SubsidyClaim, facts: ReactNode): (Step | false)[] {
+  const stage = claim.next_step;
   const isLive = claim.state === "waiting" || isRunning(claim);
   const isDecided = claim.decision_id !== "";
   const happened = day(t("办理日期", "Done on"));
   return [
-    stage !== undefined && {
+    stage !== "" && {
       title: stageLabel(stage),
       sends: { action: stage },
       isMain: true,
@@ -79,13 +77,13 @@ function casework({ challenges }: Api["ClaimDetails"], claim: SubsidyClaim, fact
         help: t("申诉期限从决定书送达之日起算。", "The time to object begins on this day."),
       },
     isDecided &&
-      !claim.objections.some(isOpen) && {
+      !claim.has_open_objection && {
         title: t("登记申诉", "Record an objection"),
         sends: { action: "object" },
         reason: t("申请人的意见", "What the applicant says"),
       },
     isLive &&
-      !challenges.some(isOpen) && {
+      !has_open_challenge && {
         title: t("登记群众异议", "Record a challenge"),
         sends: { action: "challenge" },
         reason: t("异议内容", "What a third party says"),
@@ -106,10 +104,10 @@ function casework({ challenges }: Api["ClaimDetails"], claim: SubsidyClaim, fact
 }
 
 /** For whoever decides: what waits for an answer. */
-function answers({ challenges }: Api["ClaimDetails"], claim: SubsidyClaim): (Step | false)[] {
-  const isOwn = claim.proposal.startsWith(`#${claim.proposal_number} by ${actor()}: `);
-  const [hasProposal, help] = [claim.proposal_number > 0, say(claim.proposal)];
-  const [hasChallenge, hasObjection] = [challenges.some(isOpen), claim.objections.some(isOpen)];
+function answers({ has_open_challenge: hasChallenge }: Api["ClaimDetails"], claim: SubsidyClaim): (Step | false)[] {
+  const isOwn = claim.proposed_by === actor();
+  const [hasProposal, help] = [claim.proposal_number > 0, claim.proposal];
+  const hasObjection = claim.has_open_objection;
   return [
     hasProposal &&
       !isOwn && {
@@ -166,7 +164,7 @@ function decisions(claim: SubsidyClaim, members: [string, string][]): (Step | fa
     runs &&
       isFree &&
       claim.ground !== "facts_missing" &&
-      (claim.look.startsWith("since") || claim.ground === "manual") && {
+      (claim.policy_differs || claim.ground === "manual") && {
         title: t("按政策重算", "Recalculate"),
         sends: { action: "recalculate" },
         isMain: claim.look !== "",
@@ -206,7 +204,7 @@ function decisions(claim: SubsidyClaim, members: [string, string][]): (Step | fa
         help: t("停发期间的金额将补发。", "The months since are paid."),
       },
     claim.overpaid_fen > 0 &&
-      !claim.objections.some(isOpen) && {
+      !claim.has_open_objection && {
         title: t("追回多发", "Recover"),
         sends: { action: "recover" },
         isMain: true,
@@ -215,7 +213,7 @@ function decisions(claim: SubsidyClaim, members: [string, string][]): (Step | fa
       },
     runs &&
       claim.review_due !== "" &&
-      !claim.look.startsWith("since") && {
+      !claim.policy_differs && {
         title: stageLabel("review"),
         sends: { action: "review" },
         isMain: claim.review_due <= thisMonth(),

@@ -16,7 +16,6 @@ import { Table } from "../../ui/Table";
 import { personPath } from "../people/describe";
 import { claimPath, policyOptions, thisMonth, usePolicies } from "./api";
 import { AmountClauses } from "./Cost";
-import { refuse, say } from "./sentences";
 import { answersOf, ListAnswers } from "./ListAnswers";
 import { NONE, POLICY, REASON } from "./words";
 
@@ -46,7 +45,7 @@ interface Run {
 async function grantMany(request: Request, report: (run: Run) => void): Promise<void> {
   const run: Run = { request, counts: {}, others: [], notes: [], monthFen: 0, owedFen: 0, withoutAccount: 0, isComplete: false };
   for (let resume = ""; !run.isComplete;) {
-    const page = await rpc("Subsidies/GrantMany", { ...request, resume, actor: actor() }).catch(refuse);
+    const page = await rpc("Subsidies/GrantMany", { ...request, resume, actor: actor() });
     for (const { outcome, month_fen, owed_fen, lacks_account } of page.outcomes) {
       run.counts[outcome] = (run.counts[outcome] ?? 0) + 1;
       run.monthFen += month_fen;
@@ -95,7 +94,7 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
         )}
         {run.notes.map((note) => (
           <p key={note} className="alert alert-warning m-0">
-            {say(note)}
+            {note}
           </p>
         ))}
         {run.isComplete && taken === 0 && <p className="m-0">{t("没有可以新批准的人。", "There is nobody new to grant to.")}</p>}
@@ -125,7 +124,7 @@ function Result({ run, isTrial, onGrant }: { run: Run; isTrial: boolean; onGrant
               Boolean(run.request.table) && { title: t("行", "Row"), cell: (outcome) => outcome.row },
               { title: t("对象", "Who"), cell: who },
               { title: t("结果", "Outcome"), cell: ({ outcome }) => labels(OUTCOMES)(outcome) },
-              { title: t("原因", "Why"), cell: ({ reason }) => say(reason) },
+              { title: t("原因", "Why"), cell: ({ reason }) => reason },
             ]}
           />
         )}

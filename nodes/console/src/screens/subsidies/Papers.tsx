@@ -14,7 +14,6 @@ import { Empty, Panel } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { PlacePicker } from "../../ui/PlacePicker";
 import { claimPath, policyOptions, thisMonth, usePolicies } from "./api";
-import { refuse } from "./sentences";
 import { POLICY } from "./words";
 
 /** One draft for all papers, so that the office is typed once. */
@@ -120,7 +119,7 @@ function Posting({ draft }: { draft: Sender }): ReactNode {
     setHtml("");
     // The node takes the beginning of a code.
     const prefix = region.replace(/(000){1,2}$/, "");
-    setHtml((await rpc("Subsidies/GetPosting", { policy_id, region: prefix, office, telephone }).catch(refuse)).html);
+    setHtml((await rpc("Subsidies/GetPosting", { policy_id, region: prefix, office, telephone })).html);
   }
   const title = t("公示名单", "Posting");
   return (
@@ -153,7 +152,7 @@ function Letters({ draft }: { draft: Sender }): ReactNode {
     setSaved(0);
     for (let part = 0, left = 1; left > 0; part++) {
       const input = { month, policy_id, skip: part * limit, limit, ...senderOf(values) };
-      const { blob, leftOut } = await rpcFile("Subsidies/PrintLetters", input).catch(refuse);
+      const { blob, leftOut } = await rpcFile("Subsidies/PrintLetters", input);
       save(blob, `${t("决定书", "letters")}-${month}${part > 0 || leftOut > 0 ? `-${part + 1}` : ""}.pdf`);
       setSaved(part + 1);
       left = leftOut;

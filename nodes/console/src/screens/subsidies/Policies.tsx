@@ -15,24 +15,21 @@ import { NONE, POLICY, stateTone, textLabel } from "./words";
 
 type PolicyText = Api["PolicyText"];
 
-const MATCHING = "everybody is being matched with it";
 const WHILE_MATCHING_MS = 2000;
 
 export const policyPath = ({ policy_id, digest }: PolicyText): string =>
   `/subsidies/policies/${policy_id}?text=${digest.slice(0, 12)}`;
 
-export const isMatching = (policy: PolicyText): boolean => policy.warnings.includes(MATCHING);
-
 /** How many people match a text. */
 export function countOf(policy: PolicyText, field: "entitled" | "open"): string {
   if (policy.state !== "in_force") return NONE;
-  if (isMatching(policy)) return t("比对中", "matching");
+  if (policy.matching) return t("比对中", "matching");
   return policy.hidden.includes(field) ? HIDDEN : number(policy[field]);
 }
 
 /** Reads again until everybody is matched. */
 export function useTexts(input: { policy_id?: string; all?: boolean }) {
-  const isBusy = useRpc("Subsidies/ListPolicies", input).data?.policies.some(isMatching);
+  const isBusy = useRpc("Subsidies/ListPolicies", input).data?.policies.some((policy) => policy.matching);
   return useRpc("Subsidies/ListPolicies", input, { refetchInterval: isBusy ? WHILE_MATCHING_MS : undefined });
 }
 

@@ -12,8 +12,7 @@ import { Field } from "../../ui/forms";
 import { Empty, Facts, Panel, Tag } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { Table } from "../../ui/Table";
-import { countOf, isMatching, policyPath, useTexts } from "./Policies";
-import { refuse, say } from "./sentences";
+import { countOf, policyPath, useTexts } from "./Policies";
 import { Settings } from "./Settings";
 import { Trial } from "./Trial";
 import { formulaOf, NONE, paysLabel, REASON, stageLabel, stateTone, textLabel } from "./words";
@@ -62,7 +61,7 @@ function Clauses({ clauses, inForce }: { clauses: Clause[]; inForce?: Clause[] }
 function Steps({ policy }: { policy: PolicyText }): ReactNode {
   const { policy_id, digest, state } = policy;
   const change = (action: string, reason = ""): Promise<unknown> =>
-    rpc("Subsidies/ChangePolicy", { policy_id, digest, action, reason, actor: actor() }).catch(refuse);
+    rpc("Subsidies/ChangePolicy", { policy_id, digest, action, reason, actor: actor() });
   const isOwn = policy.author === actor();
   return (
     <div className="actions" role="group" aria-label={t("现在可以办理", "Possible now")}>
@@ -130,10 +129,10 @@ function Text({ policy, others }: { policy: PolicyText; others: PolicyText[] }):
               state === "in_force" && [t("尚缺信息人数", "Facts missing"), countOf(policy, "open")],
             ]}
           />
-          {policy.warnings.length > 0 && !isMatching(policy) && (
+          {policy.warnings.length > 0 && !policy.matching && (
             <ul className="alert alert-warning m-0 py-2 ps-4">
               {policy.warnings.map((warning) => (
-                <li key={warning}>{say(warning)}</li>
+                <li key={warning}>{warning}</li>
               ))}
             </ul>
           )}

@@ -15,7 +15,6 @@ import { usePolicies } from "./api";
 import { policyPath } from "./Policies";
 import { findText } from "./Policy";
 import { PolicyForm } from "./PolicyForm";
-import { refuse } from "./sentences";
 import { Trial } from "./Trial";
 
 function Editor({ name, original }: { name: string; original: string }): ReactNode {
@@ -25,7 +24,7 @@ function Editor({ name, original }: { name: string; original: string }): ReactNo
     if (target instanceof HTMLTextAreaElement) setLine(target.value.slice(0, target.selectionStart).split("\n").length);
   }
   async function submit({ text }: typeof draft.values): Promise<void> {
-    navigate(policyPath(await rpc("Subsidies/PushPolicy", { text, author: actor() }).catch(refuse)));
+    navigate(policyPath(await rpc("Subsidies/PushPolicy", { text, author: actor() })));
   }
   const revert = draft.values.text !== original && (
     <Button variant="secondary" onClick={draft.reset}>

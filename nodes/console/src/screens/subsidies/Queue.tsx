@@ -17,7 +17,6 @@ import { bandLabel, coverageText } from "../models/words";
 import { PersonPicker } from "../people/PersonPicker";
 import { claimPath, policyOptions, today, usePolicies } from "./api";
 import { Deliveries } from "./Deliveries";
-import { say } from "./sentences";
 import { NONE, POLICY, stateLabel, stateTone } from "./words";
 
 type SubsidyClaim = Api["SubsidyClaim"];
@@ -34,12 +33,12 @@ const LISTS: [string, string][] = [
   ["all", t("全部", "All")],
 ];
 
-export function Deadline({ due }: { due: string }): ReactNode {
-  const day = /\d{4}-\d\d-\d\d/.exec(due)?.[0];
-  if (!day) return NONE;
+export function Deadline({ claim }: { claim: SubsidyClaim }): ReactNode {
+  const { due, due_day, due_kind } = claim;
+  if (!due) return NONE;
   return (
     <>
-      {say(due)} {day < today() && !due.startsWith("objections") && <Tag tone="danger">{t("已逾期", "Overdue")}</Tag>}
+      {due} {due_day < today() && due_kind !== "objection" && <Tag tone="danger">{t("已逾期", "Overdue")}</Tag>}
     </>
   );
 }
@@ -58,9 +57,9 @@ function nextOf(claim: SubsidyClaim): string {
   if (claim.proposal_number) return t("待另一人复审", "A second person has to confirm");
   const missing = claim.missing.map((fact) => fact.replace(/：.*/s, "")).join("、");
   const notes = [
-    claim.waits_for && t(`等待${say(claim.waits_for)}`, `Waits for ${say(claim.waits_for)}`),
+    claim.waits_for && t(`等待${claim.waits_for}`, `Waits for ${claim.waits_for}`),
     missing && t(`缺少：${missing}`, `Missing: ${missing}`),
-    say(claim.look),
+    claim.look,
   ];
   return notes.filter(Boolean).join("\n") || (claim.state === "waiting" ? t("可以审批", "Ready for a decision") : NONE);
 }
@@ -80,7 +79,7 @@ function Claims({ claims }: { claims: SubsidyClaim[] }): ReactNode {
           { title: t("状态", "State"), cell: (claim) => <Tag tone={stateTone(claim.state)}>{stateLabel(claim.state)}</Tag> },
           { title: t("下一步", "Next"), cell: (claim) => <div className="subsidies-text">{nextOf(claim)}</div> },
           { title: t("申请日期", "Applied"), cell: (claim) => claim.applied },
-          { title: t("期限", "Deadline"), cell: (claim) => <Deadline due={claim.due} />, text: (claim) => say(claim.due) },
+          { title: t("期限", "Deadline"), cell: (claim) => <Deadline claim={claim} />, text: (claim) => claim.due },
           claims.some((claim) => amountOf(claim) !== NONE) && {
             title: t("本月金额", "This month"),
             numeric: true,
@@ -179,7 +178,7 @@ export function Queue(): ReactNode {
                   <More query={pages} />
                   {can("decide_subsidies") && <Deliveries claims={claims} />}
                 </div>
-                {list === "waiting" && usesModels && <p className="form-text mt-3">{read[0]?.models.map(say).join(" ")}</p>}
+                {list === "waiting" && usesModels && <p className="form-text mt-3">{read[0]?.models.join(" ")}</p>}
               </>
             );
           }}

@@ -10,13 +10,12 @@ import { Field } from "../../ui/forms";
 import { Facts, Panel } from "../../ui/layout";
 import { Loaded } from "../../ui/Loaded";
 import { today } from "./api";
-import { refuse, say } from "./sentences";
 
 const HOLIDAYS = "holidays ";
 const SAVED = t("设置已保存", "Saved");
 
 const change = (input: Input<"Subsidies/ChangeSetting">): Promise<unknown> =>
-  rpc("Subsidies/ChangeSetting", { ...input, actor: actor() }).catch(refuse);
+  rpc("Subsidies/ChangeSetting", { ...input, actor: actor() });
 
 function District({ code }: { code: string }): ReactNode {
   return (
@@ -127,7 +126,7 @@ function Values({ settings, warnings }: Api["DistrictSettings"]): ReactNode {
     <div className="stack">
       {warnings.map((warning) => (
         <p key={warning} className="alert alert-warning m-0 py-2">
-          {say(warning)}
+          {warning}
         </p>
       ))}
       <Facts

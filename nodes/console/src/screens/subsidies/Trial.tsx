@@ -10,7 +10,6 @@ import { Field, Form, useDraft } from "../../ui/forms";
 import { Facts, Panel } from "../../ui/layout";
 import { Table } from "../../ui/Table";
 import { thisMonth } from "./api";
-import { refuse } from "./sentences";
 
 interface Cost {
   least_fen: number;
@@ -170,8 +169,6 @@ export function Trial({ text }: { text: string }): ReactNode {
         setShare(people / of);
         if (result) setTried({ text, result: JSON.parse(result) as Result });
       }
-    } catch (error) {
-      refuse(error);
     } finally {
       setShare(undefined);
     }

@@ -1,4 +1,4 @@
-/** The calls that several parts of the screen share. Refusals come in the user's words. */
+/** The calls that several parts of the screen share. */
 
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { rpc, type Api, type Input } from "../../api/client";
@@ -6,7 +6,6 @@ import { useRpc } from "../../api/queries";
 import { actor } from "../../api/session";
 import { t } from "../../i18n";
 import { date, parseYuan } from "../../ui/format";
-import { refuse } from "./sentences";
 
 export const today = (): string => date(Date.now() * 1000);
 export const thisMonth = (): string => today().slice(0, 7);
@@ -14,11 +13,11 @@ export const thisMonth = (): string => today().slice(0, 7);
 export const claimPath = (id: string): string => `/subsidies/claims/${encodeURIComponent(id)}`;
 
 export function stepClaim(input: Input<"Subsidies/StepClaim">): Promise<Api["SubsidyClaim"]> {
-  return rpc("Subsidies/StepClaim", { ...input, actor: actor() }).catch(refuse);
+  return rpc("Subsidies/StepClaim", { ...input, actor: actor() });
 }
 
 export function stepPayout(input: Input<"Subsidies/StepPayout">): Promise<Api["StepPayoutResponse"]> {
-  return rpc("Subsidies/StepPayout", { ...input, actor: actor() }).catch(refuse);
+  return rpc("Subsidies/StepPayout", { ...input, actor: actor() });
 }
 
 /** Throws unless the text is an amount in yuan. */

@@ -23,7 +23,7 @@ import { titleOf } from "../people/codes";
 import { addressText, floorText, joined, nameText } from "../people/describe";
 import { OrganisationContact, WhomToCall } from "./Contact";
 import { Questions } from "./Questions";
-import { attemptText, devicePath, isOverdue, organisationPath, outcomeLabel, ownerLabel, reasonsOf, whoText } from "./words";
+import { attemptText, devicePath, gatewayOf, isOverdue, organisationPath, outcomeLabel, ownerLabel, reasonsOf, whoText } from "./words";
 
 interface Of {
   task: Api["Task"];
@@ -64,7 +64,7 @@ function Why({ task }: Of): ReactNode {
           signs > 0 && [signsTitle(task), signs],
           task.org_id !== "" && [t("机构", "Organisation"), <Link to={organisationPath(task.org_id)}>{inLanguage(task.organisation)}</Link>],
           service !== undefined && [t("服务时间", "Time of the service"), dateTime(service.at_us)],
-          task.entity_kind === "device" && [t("设备", "Device"), <Link to={devicePath(task.entity)}>{task.entity}</Link>],
+          task.entity_kind === "device" && !gatewayOf(task) && [t("设备", "Device"), <Link to={devicePath(task.entity)}>{task.entity}</Link>],
           task.case_kind !== "" && [t("预警", "Case"), <Link to={casePath(task.alert_id)}>{kindLabel(task.case_kind)}</Link>],
           task.attempts > 0 && [t("未联系上的次数", "Times not reached"), joined(number(task.attempts), task.retry_on && t(`${task.retry_on} 再试`, `again on ${task.retry_on}`))],
         ]}

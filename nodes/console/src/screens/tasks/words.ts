@@ -32,8 +32,14 @@ export const outcomeLabel = labels({
 
 export const isOverdue = (task: Task): boolean => task.state === "open" && task.due < date(nowUs());
 
-export const whoText = ({ person, organisation, entity }: Task): string =>
-  person ? joined(nameText(person), ageText(person.age)) : inLanguage(organisation) || entity;
+/** The gateway that a task is about as a whole, if any. */
+export const gatewayOf = ({ entity }: Task): string => /^gateway:(.*)/.exec(entity)?.[1] ?? "";
+
+export function whoText(task: Task): string {
+  const { person, organisation, entity } = task;
+  if (person) return joined(nameText(person), ageText(person.age));
+  return gatewayOf(task) ? `${t("网关", "Gateway")} ${gatewayOf(task)}` : inLanguage(organisation) || entity;
+}
 
 export const reasonsOf = (task: Task): string[] => (language === "zh" ? task.reasons_zh : task.reasons);
 

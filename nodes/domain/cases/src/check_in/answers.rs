@@ -1,17 +1,14 @@
 //! Answers to a check-in, in time or late, and movement.
 
-use super::stages::{self, LINE};
+use super::stages;
 use super::{CheckInResult, REMEMBERED_US, RESIDENT};
-use crate::{Alert, MACHINE, Raise, Writer};
+use crate::{Alert, MACHINE, Raise, Transition, Writer, messages};
 use schema::calendar::MINUTE_US;
 use schema::{At, Refusal, Severity, words};
 use serde::{Deserialize, Serialize};
 
 /// Providers report a key press more than once. After this time a call for help is a new one.
 const SAME_CALL_US: i64 = 2 * MINUTE_US;
-
-/// In the history of the case that a late answer has made ring, before the id of the case that asked.
-pub const LATE_HELP: &str = "help was asked for at the check-in of";
 
 // Stored by position: new ones go last.
 words! { Answer { Well "well", Help "help" } }
@@ -25,9 +22,27 @@ pub struct Answered {
     pub via: String,
 }
 
+impl Alert {
+    /// Whether somebody asked for help after the check-in had ended.
+    pub fn has_late_help(&self) -> bool {
+        self.history
+            .iter()
+            .any(|it| it.contains("help_at_check_in", "help was asked for at the check-in of"))
+    }
+}
+
 impl Answered {
-    pub(super) fn to_text(&self) -> String {
-        format!(", from {} by {}", self.person, self.via)
+    fn is_in(&self, line: &Transition) -> bool {
+        let Self { answer, person, via } = self;
+        let answer = answer.as_str();
+        let fields = line
+            .fields_of("check_in_answered")
+            .or_else(|| line.fields_of("check_in_answered_late"));
+        fields.is_some_and(|it| *it == [answer, person, via])
+            || line.sentence().is_some_and(|it| {
+                it.starts_with("check-in: ")
+                    && it.ends_with(&format!("{answer}, from {person} by {via}"))
+            })
     }
 
     fn result(&self) -> CheckInResult {
@@ -47,11 +62,11 @@ pub fn answer(
 ) -> Result<(), Refusal> {
     let is_recent = |it: &&Alert| cases.clock_us < it.raised_us + REMEMBERED_US;
     let Some(mut alert) = cases.alerts.get(alert_id).filter(is_recent).cloned() else {
-        return Err(Refusal::NotFound("this check-in is over".to_owned()));
+        return Err(Refusal::not_found("this check-in is over"));
     };
     let relative = alert.known_as(&by.person).filter(|it| it.role != RESIDENT);
     if relative.is_some_and(|it| !cases.may_hear(&alert, &it.person, &it.role)) {
-        return Err(Refusal::Precondition("the resident has withdrawn their consent".to_owned()));
+        return Err(Refusal::precondition("the resident has withdrawn their consent"));
     }
     if alert.is_checking_in() {
         match by.answer {
@@ -61,11 +76,10 @@ pub fn answer(
         cases.keep_alert(alert);
         return Ok(());
     }
-    let end = format!("{}{}", by.answer.as_str(), by.to_text());
+
     let is_repeat = alert.history.iter().any(|line| {
         line.actor_role == MACHINE.role
-            && line.reason.starts_with(LINE)
-            && line.reason.ends_with(&end)
+            && by.is_in(line)
             && (by.answer == Answer::Well || line.at_us > cases.clock_us - SAME_CALL_US)
     });
     if is_repeat {
@@ -75,7 +89,7 @@ pub fn answer(
     if let Some(check_in) = cases.casework.check_ins.get_mut(alert_id) {
         check_in.late_answer = check_in.late_answer.max(Some(by.answer));
     }
-    let reason = format!("{LATE_HELP} {alert_id}");
+    let reason = messages::help_at_check_in(alert_id);
     let raise = Raise { severity: Severity::Critical, level: 3, ..Raise::again(&alert, reason) };
     cases.keep_alert(alert);
     if by.answer == Answer::Help {

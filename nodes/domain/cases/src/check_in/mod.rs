@@ -7,9 +7,8 @@ mod policy;
 mod prompts;
 mod stages;
 
-pub use answers::{Answer, Answered, LATE_HELP, answer, overtake_check_in};
-pub use movement::{Movement, came_home, moved};
-pub(crate) use policy::text_only;
+pub use answers::{Answer, Answered, answer, overtake_check_in};
+pub use movement::{Movement, came_home, cancel_postponed, moved};
 pub use policy::{CallLimit, CheckInPolicy, Consent, Waits};
 pub(crate) use prompts::prompt;
 pub(crate) use stages::{
@@ -17,7 +16,7 @@ pub(crate) use stages::{
     uncertain,
 };
 
-use crate::{Alert, Raise, Writer};
+use crate::{Alert, Raise, Writer, messages};
 use imbl::{OrdMap, OrdSet, Vector};
 use registers::Rows;
 use schema::calendar::DAY_US;
@@ -99,11 +98,6 @@ impl CheckIns {
         if let Some(check_in) = self.get_mut(alert_id).filter(|it| it.level == RESIDENT_ONLY) {
             check_in.level = level;
         }
-    }
-
-    /// Drops the postponed prompt of a home in which somebody has moved.
-    pub fn cancel_postponed(&mut self, dwelling: &str) {
-        self.postponed.remove(dwelling);
     }
 
     pub fn get(&self, alert_id: &str) -> Option<&CheckIn> {
@@ -190,13 +184,13 @@ pub fn reserve_call(cases: &mut Writer<'_>, number: String) -> Result<(), Refusa
     for CallLimit { calls: most, within_s } in &cases.casework.linkage.check_in.call_limits {
         let since_us = cases.clock_us - i64::from(*within_s) * 1_000_000;
         if own.iter().filter(|at_us| **at_us > since_us).count() >= *most as usize {
-            return Err(Refusal::Exhausted(format!(
+            return Err(Refusal::exhausted(format!(
                 "this number has had its {most} calls within {within_s} s"
             )));
         }
     }
     if calls.len() >= CALLS_MAX {
-        return Err(Refusal::Exhausted(format!("{CALLS_MAX} calls were placed lately")));
+        return Err(Refusal::exhausted(format!("{CALLS_MAX} calls were placed lately")));
     }
     cases.casework.check_ins.calls.push_back((cases.clock_us, number));
     Ok(())
@@ -236,7 +230,7 @@ pub fn expire_check_ins(cases: &mut Writer<'_>, now_us: i64) -> Vec<Raise> {
         }
         let is_lived_in = |it: &&Alert| !cases.homes().occupants(&it.dwelling_id).is_empty();
         if let Some(alert) = cases.alerts.get(&id).filter(|_| is_due).filter(is_lived_in) {
-            let reason = format!("nobody has moved since the check-in of {id}");
+            let reason = messages::still_since_check_in(&id);
             again.push(Raise { level, ..Raise::again(alert, reason) });
         }
     }

@@ -31,11 +31,17 @@ pub(super) fn witnesses(cases: &Writer<'_>, alert: &Alert) -> Vec<String> {
     sensors.chain(watches).map(str::to_owned).collect()
 }
 
-/// Whether everybody else who lives in the case's home is recorded as away.
-fn is_alone(cases: &Writer<'_>, alert: &Alert, resident: &str) -> bool {
+/// Those who live in a home and are not recorded as away.
+fn at_home<'a>(cases: &'a Writer<'_>, dwelling: &str) -> Vec<&'a str> {
     let homes = cases.homes();
-    let is_other = |it: &&str| *it != resident && !homes.is_away(it, cases.clock_us);
-    !homes.occupants(&alert.dwelling_id).iter().any(is_other)
+    homes.occupants(dwelling).into_iter().filter(|it| !homes.is_away(it, cases.clock_us)).collect()
+}
+
+/// One of a couple may be out walking while the other lies at home.
+fn is_in_home(cases: &Writer<'_>, dwelling: &str, movement: Movement<'_>) -> bool {
+    movement.kind != Kind::Steps
+        || cases.old_rules.has_simple_check_ins
+        || at_home(cases, dwelling).len() < 2
 }
 
 fn ends_stillness(
@@ -48,13 +54,7 @@ fn ends_stillness(
     let is_theirs = if alert.is_of_one() {
         alert.devices.iter().chain(&check_in.devices).any(|it| it == movement.device)
     } else {
-        // One of a couple may be out walking while the other lies at home.
-        let homes = cases.homes();
-        let at_home = homes
-            .occupants(&alert.dwelling_id)
-            .into_iter()
-            .filter(|it| !homes.is_away(it, cases.clock_us));
-        movement.kind != Kind::Steps || cases.old_rules.has_simple_check_ins || at_home.count() < 2
+        is_in_home(cases, &alert.dwelling_id, movement)
     };
     is_theirs && movement.at_us >= check_in.asked_us - CLOCK_SKEW_US
 }
@@ -67,16 +67,15 @@ fn ends_fall(
     movement: Movement<'_>,
 ) -> bool {
     let is_witness = check_in.witnesses.iter().any(|it| it == movement.device);
+    let is_alone = || at_home(cases, &alert.dwelling_id).iter().all(|it| *it == alert.resident_key);
     let is_up = match movement.kind {
         Kind::Steps => {
             alert.devices.iter().any(|it| it == movement.device)
                 && movement.value >= WALK_STEPS_MIN
                 && !is_witness
         }
-        Kind::Motion => !is_witness && is_alone(cases, alert, &alert.resident_key),
-        Kind::Door | Kind::Contact => {
-            movement.value > 0.0 && is_alone(cases, alert, &alert.resident_key)
-        }
+        Kind::Motion => !is_witness && is_alone(),
+        Kind::Door | Kind::Contact => movement.value > 0.0 && is_alone(),
         _ => false,
     };
     is_up && movement.at_us >= check_in.asked_us && !cases.old_rules.has_simple_check_ins
@@ -104,6 +103,13 @@ pub fn moved(cases: &mut Writer<'_>, at: At, alert_id: &str, movement: Movement<
     } else if movement.kind == Kind::Steps && movement.at_us >= check_in.asked_us {
         // Its next steps are all from after the fall.
         check_in.witnesses.retain(|it| it != movement.device);
+    }
+}
+
+/// Drops the postponed prompt of a home in which somebody has moved.
+pub fn cancel_postponed(cases: &mut Writer<'_>, dwelling: &str, movement: Movement<'_>) {
+    if is_in_home(cases, dwelling, movement) {
+        cases.casework.check_ins.postponed.remove(dwelling);
     }
 }
 

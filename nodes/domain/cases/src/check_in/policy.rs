@@ -2,7 +2,7 @@
 
 use super::Uncertain;
 use crate::linkage::check_name;
-use crate::{LinkageError, Minute};
+use crate::{LinkageError, Minute, linkage_texts as texts};
 use serde::{Deserialize, Serialize};
 
 /// How long a case may wait in all.
@@ -93,52 +93,26 @@ impl CheckInPolicy {
     }
 
     pub(crate) fn check(&self) -> Result<(), LinkageError> {
-        let fail = |why: String| Err(LinkageError(format!("check_in.{why}")));
+        let fail = |why| Err(LinkageError(why));
         for (finding, most_s) in
             [(Uncertain::Fall, FALL_S_MAX), (Uncertain::Stillness, STILLNESS_S_MAX)]
         {
             let (name, Some(waits)) = (finding.as_str(), self.waits(finding)) else { continue };
             if !(1..=most_s).contains(&waits.resident_s.saturating_add(waits.family_s)) {
-                return fail(format!(
-                    "{name}: resident_s and family_s must add up to between 1 and {most_s}"
-                ));
+                return fail(texts::check_in_waits(name, most_s));
             }
         }
         if !(1..=AGAIN_S_MAX).contains(&self.again_s) {
-            return fail(format!("again_s must be 1 to {AGAIN_S_MAX}"));
+            return fail(texts::check_in_again(AGAIN_S_MAX));
         }
         let is_possible =
             |it: &CallLimit| it.calls > 0 && (1..=LIMIT_WITHIN_S_MAX).contains(&it.within_s);
         if !self.call_limits.iter().all(is_possible) {
-            return fail(
-                "call_limits: each allows 1 or more calls within up to 31 days".to_owned(),
-            );
+            return fail(texts::check_in_call_limits());
         }
         if self.call_limits.len().max(self.device_kinds.len()) > LIST_MAX {
-            return fail(format!("call_limits and device_kinds may have {LIST_MAX} entries"));
+            return fail(texts::check_in_lists(LIST_MAX));
         }
         self.device_kinds.iter().try_for_each(|kind| check_name("a kind of device", kind))
-    }
-}
-
-/// The stored form of an escalation policy is that of the releases, so only its text has this table. Log and snapshot
-/// keep it beside the policy.
-pub(crate) mod text_only {
-    use super::CheckInPolicy;
-    use serde::{Deserialize as _, Deserializer, Serialize as _, Serializer};
-
-    pub(crate) fn serialize<S: Serializer>(it: &CheckInPolicy, to: S) -> Result<S::Ok, S::Error> {
-        if to.is_human_readable() { it.serialize(to) } else { to.serialize_unit() }
-    }
-
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
-        from: D,
-    ) -> Result<CheckInPolicy, D::Error> {
-        if from.is_human_readable() {
-            // A form that switches it off sends null.
-            Ok(Option::deserialize(from)?.unwrap_or_default())
-        } else {
-            <()>::deserialize(from).map(|()| CheckInPolicy::default())
-        }
     }
 }

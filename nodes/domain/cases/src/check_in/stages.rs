@@ -5,12 +5,10 @@ use crate::duty::{Duty, Person};
 use crate::notices::Telling;
 use crate::receipts::{Receipt, ReceiptStatus};
 use crate::rows::{text, time};
-use crate::{Actor, Alert, Hazard, MACHINE, Notice, RULES, Transition, Work, Writer};
+use crate::{Actor, Alert, Hazard, MACHINE, Notice, RULES, Transition, Work, Writer, messages};
 use schema::table::Cell;
-use schema::{At, RESIDENT_ONLY, Severity, civil};
+use schema::{At, RESIDENT_ONLY, Severity, Text, civil};
 
-/// What begins each line of a check-in in the history.
-pub(super) const LINE: &str = "check-in: ";
 /// Residents of one home who are asked, and devices of each.
 const ASKED_MAX: usize = 4;
 /// How long providers may take to accept a stage's first prompt. It outlasts an election.
@@ -153,10 +151,16 @@ fn ask(cases: &mut Writer<'_>, at: At, alert: &mut Alert, people: &[Person], lev
     check_in.taken_by_us = now_us + i64::from(within_s) * 1_000_000;
     alert.due_us = check_in.until_us;
     for person in people {
-        cases.tell_person(at, alert, person, level, Telling { what: PROMPT, reason: "" });
+        cases.tell_person(
+            at,
+            alert,
+            person,
+            level,
+            Telling { what: PROMPT, reason: &Text::default() },
+        );
     }
-    let names: Vec<String> = people.iter().map(|it| format!("{} ({})", it.key, it.role)).collect();
-    let line = cases.said(at, alert, MACHINE, format!("{LINE}asked {}", names.join(", ")));
+    let names = Text::join(people.iter().map(Person::text), ", ");
+    let line = cases.said(at, alert, MACHINE, messages::check_in_asked(names));
     alert.note(line);
 }
 
@@ -261,7 +265,7 @@ pub(crate) fn ring(
         "raised",
     );
     if has_had_turn && alert.turn == 1 {
-        crate::unreachable::pass_turn(cases, at, alert, "the family was asked already");
+        crate::unreachable::pass_turn(cases, at, alert, messages::family_asked_already());
     }
 }
 
@@ -288,10 +292,10 @@ pub(super) fn close_check_in(
     let closed_as = if result == CheckInResult::Unreachable { WITHDRAWN } else { "false_alarm" };
     closed_as.clone_into(&mut alert.closed_as);
     result.as_str().clone_into(&mut alert.outcome);
-    let reason = format!("close: [outcome {}]", result.as_str());
+    let reason = Text::from(format!("close: [outcome {}]", result.as_str()));
     let actor = Actor { name: by.map_or("", |it| &it.person), role: "" };
     cases.tell_closed(at, alert, actor, &reason);
-    let line = cases.said(at, alert, MACHINE, "closed by the check-in".to_owned());
+    let line = cases.said(at, alert, MACHINE, messages::closed_by_check_in());
     alert.note(Transition { from: Work::New.as_str().to_owned(), ..line });
 }
 
@@ -319,7 +323,7 @@ fn end_check_in(
     }
     let prompts = cases.casework.outbox.of_alert(&alert.alert_id).filter(|it| it.is_prompt());
     for id in prompts.map(|it| it.notice_id.clone()).collect::<Vec<_>>() {
-        cases.withdraw_notice(at, &id, "the check-in has ended");
+        cases.withdraw_notice(at, &id, &messages::notice_check_in_ended());
     }
     write_result(cases, at, alert, result, by, false);
 }
@@ -333,9 +337,14 @@ pub(super) fn write_result(
     by: Option<&Answered>,
     is_late: bool,
 ) {
-    let late = if is_late { "late answer " } else { "" };
-    let whose = by.map_or_default(Answered::to_text);
-    let line = cases.said(at, alert, MACHINE, format!("{LINE}{late}{}{whose}", result.as_str()));
+    let reason = match by {
+        Some(by) if is_late => {
+            messages::check_in_answered_late(result.as_str(), &by.person, &by.via)
+        }
+        Some(by) => messages::check_in_answered(result.as_str(), &by.person, &by.via),
+        None => messages::check_in_ended(result.as_str()),
+    };
+    let line = cases.said(at, alert, MACHINE, reason);
     alert.note(line);
     let asked_us = cases.casework.check_ins.get(&alert.alert_id).map_or(0, |it| it.asked_us);
     let row = [

@@ -1,6 +1,7 @@
 //! Which score, case or finding creates which task.
 
-use schema::{Refusal, words};
+use crate::refusal_texts;
+use schema::{Refusal, Text, words};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -85,25 +86,23 @@ impl TaskRules {
         let follow_ups: Vec<_> = findings.iter().copied().skip(1).map(count).collect();
         let rules_max = RULES_MAX + follow_ups.iter().sum::<usize>();
         if !(1..=200).contains(&self.per_day) || self.rules.len() > rules_max {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "per_day is 1 to 200, and there are up to {RULES_MAX} task rules"
             )));
         }
         let mut kinds = BTreeSet::new();
         for rule in &self.rules {
-            let twice =
-                (!kinds.insert(&rule.kind)).then(|| "another rule has this kind".to_owned());
+            let twice = (!kinds.insert(&rule.kind)).then(refusal_texts::task_rule_twice);
             if let Some(fault) = twice.or_else(|| rule.fault(findings)) {
-                return Err(Refusal::Invalid(format!("task rule {:.64}: {fault}", rule.kind)));
+                let kind = format!("{:.64}", rule.kind);
+                return Err(Refusal::invalid(refusal_texts::task_rule_invalid(kind, fault)));
             }
         }
         if follow_ups.iter().any(|it| *it > 1) {
-            return Err(Refusal::Invalid("only one task rule may take a finding".to_owned()));
+            return Err(Refusal::invalid("only one task rule may take a finding"));
         }
         if count(Finding::NeedsHelp) != 1 {
-            return Err(Refusal::Invalid(
-                "exactly one task rule must take the finding needs_help".to_owned(),
-            ));
+            return Err(Refusal::invalid(refusal_texts::task_rules_finding()));
         }
         Ok(())
     }
@@ -130,7 +129,7 @@ impl TaskRule {
         f64::from(self.priority) + share.clamp(0.0, 0.999)
     }
 
-    fn fault(&self, findings: &[Finding]) -> Option<String> {
+    fn fault(&self, findings: &[Finding]) -> Option<Text> {
         let names: Vec<&str> = findings.iter().map(|it| it.as_str()).collect();
         let known = match names.as_slice() {
             [others @ .., last] if !others.is_empty() => {
@@ -153,41 +152,38 @@ impl TaskRule {
                 && (self.provider_share.is_some() || u16::from(count) <= days)
         });
         let faults = [
-            (!is_name(&self.kind), "kind has 1 to 64 letters, digits or underscores"),
+            (!is_name(&self.kind), refusal_texts::task_rule_kind()),
             (
                 texts.iter().any(|it| it.trim().is_empty() || it.len() > TEXT_BYTES_MAX),
-                "title, title_zh, why and why_zh have 1 to 600 bytes each",
+                refusal_texts::task_rule_texts(),
             ),
             (
                 self.action.is_none() || self.priority > 9,
-                "give an action, and a priority of 0 to 9",
+                "give an action, and a priority of 0 to 9".into(),
             ),
-            (
-                sources.into_iter().filter(|it| *it).count() != 1,
-                "give exactly one of model, cases and finding",
-            ),
-            (self.finding.as_deref().is_some_and(|it| !names.contains(&it)), known.as_str()),
+            (sources.into_iter().filter(|it| *it).count() != 1, refusal_texts::task_rule_source()),
+            (self.finding.as_deref().is_some_and(|it| !names.contains(&it)), known.into()),
             (
                 self.takes(Finding::VisitDue)
                     && (self.action != Some(TaskAction::Visit) || self.due_days > 0),
-                "visit_due needs the action visit, and takes no due_days",
+                "visit_due needs the action visit, and takes no due_days".into(),
             ),
-            (self.model.is_some() && !selects, "a model needs bands or min_score"),
+            (self.model.is_some() && !selects, refusal_texts::task_rule_selection()),
             (
                 self.model.is_none() && (selects || narrows || rests),
-                "conditions on scores and rest_days need a model",
+                "conditions on scores and rest_days need a model".into(),
             ),
             (
                 (self.count.is_some() || self.rising || self.provider_share.is_some()) && !counts,
-                "give a count of 2 to 64, and within_days from that to 366",
+                refusal_texts::task_rule_count(),
             ),
             (
                 self.provider_share.is_some_and(|it| {
                     !(0.0..=1.0).contains(&it) || self.rising || self.min_age.is_some()
                 }),
-                "provider_share is 0 to 1, without rising and min_age",
+                "provider_share is 0 to 1, without rising and min_age".into(),
             ),
         ];
-        faults.into_iter().find(|it| it.0).map(|it| it.1.to_owned())
+        faults.into_iter().find(|it| it.0).map(|it| it.1)
     }
 }

@@ -135,21 +135,17 @@ impl Task {
                     && self.answer == answer
                     && self.closed_by == actor => {}
             _ if self.state == CLOSED => {
-                return Err(Refusal::Precondition("this task is closed already".to_owned()));
+                return Err(Refusal::precondition(crate::refusal_texts::task_closed()));
             }
             TaskStep::Close { answer, .. } if answer.is_empty() && !self.visit_id.is_empty() => {
-                return Err(Refusal::Invalid(
-                    "a request for help is closed with a note of what was done".to_owned(),
-                ));
+                return Err(Refusal::invalid(crate::refusal_texts::task_needs_answer()));
             }
             TaskStep::Close { outcome, answer } => {
                 self.answer = answer;
                 self.close(outcome, actor, now_us);
             }
             TaskStep::Take if !["", actor].contains(&self.assignee.as_str()) => {
-                return Err(Refusal::Precondition(
-                    "a colleague has taken this task: release it first".to_owned(),
-                ));
+                return Err(Refusal::precondition(crate::refusal_texts::task_taken()));
             }
             TaskStep::Take => actor.clone_into(&mut self.assignee),
             TaskStep::Release => self.assignee.clear(),

@@ -63,7 +63,7 @@ pub const NO_WAY_BACK: &str =
     "rows of a history table are never deleted: send a row that says what holds now";
 
 pub(super) fn undeclared(feed: &str) -> Refusal {
-    Refusal::NotFound(format!("no feed {feed:?}: declare it with `hearth feed push FILE`"))
+    Refusal::not_found(format!("no feed {feed:?}: declare it with `hearth feed push FILE`"))
 }
 
 /// The feed that rows are of.
@@ -87,10 +87,10 @@ enum Outcome {
 impl Writer<'_> {
     pub fn declare_feed(&mut self, spec: &FeedSpec) -> Result<(), Refusal> {
         let declared = (self.at.index, self.at.time_us);
-        let table = spec.check_with(self.registers.rows.site()).map_err(Refusal::Invalid)?;
+        let table = spec.check_with(self.registers.rows.site()).map_err(Refusal::invalid)?;
         let limit =
             if self.registers.imports.last_id() == 0 { FEEDS_MAX } else { FEEDS_WITH_IMPORTS_MAX };
-        self.registers.feeds.declare((spec, table), declared, limit).map_err(Refusal::Invalid)?;
+        self.registers.feeds.declare((spec, table), declared, limit).map_err(Refusal::invalid)?;
         let agreed = self.registers.agreed_columns(&spec.table);
         if let Some(feed) = self.registers.feeds.get_mut(&spec.feed) {
             feed.released &= agreed;
@@ -122,8 +122,9 @@ impl Writer<'_> {
             self.keep_letter(letter);
         }
         let mut fed = Fed { rejected, ..Fed::default() };
+        let mut of_part = None;
         for row in rows {
-            let outcome = self.take_parts(&feeding, row, recorder.as_deref_mut());
+            let outcome = self.take_parts(&feeding, &mut of_part, row, recorder.as_deref_mut());
             self.count_outcome(&feeding, row, outcome, &mut fed);
         }
         if let Some(feed) = self.registers.feeds.get_mut(feed) {
@@ -145,7 +146,7 @@ impl Writer<'_> {
     ) -> Result<Feeding, Refusal> {
         let Some(table) = FeedSpec::register_of(self.registers.rows.site(), &spec.table) else {
             let said = format!("feed {}: there is no table {}", spec.feed, spec.table);
-            return Err(Refusal::Precondition(said));
+            return Err(Refusal::precondition(said));
         };
         let released = self.registers.feeds.released(&spec.table);
         let corrections = Corrections::of(self.registers, table);
@@ -188,9 +189,11 @@ impl Writer<'_> {
     }
 
     /// A row with the site's own columns is stored as several, and counts as applied if one of them is.
+    /// `of_part` keeps the feed as it was for the last of these.
     fn take_parts(
         &mut self,
         feeding: &Feeding,
+        of_part: &mut Option<Feeding>,
         told: &ToldRow,
         mut recorder: Option<&mut Recorder>,
     ) -> Outcome {
@@ -205,11 +208,11 @@ impl Writer<'_> {
         };
         let mut all = Outcome::Duplicate;
         for (spec, part) in parts {
-            let Ok(feeding) = self.feeding(feeding.number, Arc::new(spec), feeding.shares_seq)
-            else {
-                continue;
-            };
-            match self.take_recorded(&feeding, &part, recorder.as_deref_mut()) {
+            if of_part.as_ref().is_none_or(|it| it.spec != spec) {
+                *of_part = self.feeding(feeding.number, spec, feeding.shares_seq).ok();
+            }
+            let Some(feeding) = of_part.as_ref() else { continue };
+            match self.take_recorded(feeding, &part, recorder.as_deref_mut()) {
                 rejected @ Outcome::Rejected(_) => return rejected,
                 Outcome::Duplicate => {}
                 Outcome::Superseded if matches!(all, Outcome::Applied { .. }) => {}
@@ -281,7 +284,7 @@ impl Writer<'_> {
         let cells = decode_row(&row.row).and_then(|mut cells| {
             feeding.table.pad(&mut cells);
             feeding.table.check(&cells)?;
-            feeding.table.key_of(&cells).map(|_| cells)
+            feeding.table.check_key(&cells).map(|()| cells)
         });
         let mut cells = match cells {
             Ok(cells) => cells,
@@ -357,7 +360,7 @@ impl Writer<'_> {
         }
         self.announce_row(table, cells);
         crate::past::keep_late(self, table, &write);
-        let was_gone = self.put_back(table, cells);
+        let was_gone = self.put_back_by(table, &key);
         let before =
             if was_gone || !told.gone { None } else { self.registers.rows.get(table.name, &key) };
         let departments = self.registers.feeds.departments();
@@ -376,8 +379,14 @@ impl Writer<'_> {
             self.learn_row(table, row);
             self.changes.upsert(table, row);
         }
-        let is_news = matches!(merged, Ok(Merged::Written { .. } | Merged::Superseded));
-        if is_news && !told.gone && !old.ignores_row_dates {
+        let is_older = match &merged {
+            Ok(Merged::Written { row, .. }) => {
+                let held = table.position("as_of").and_then(|at| row.get(at));
+                matches!(held, Some(Cell::Time(held_us)) if *held_us > version.time_us)
+            }
+            other => matches!(other, Ok(Merged::Superseded)),
+        };
+        if is_older && !told.gone && !old.ignores_row_dates {
             self.keep_earlier(table, &write);
         }
         merged.map_err(|error| error.to_string())

@@ -11,7 +11,7 @@ impl Feeds {
     /// Keeps the text in place of the one before.
     pub fn set_reading(&mut self, feed: &str, reading: &str) -> Result<(), Refusal> {
         if reading.len() > READING_BYTES_MAX {
-            return Err(Refusal::Invalid(format!(
+            return Err(Refusal::invalid(format!(
                 "feed {feed}: headings, codes and units have {} bytes, the limit is {READING_BYTES_MAX}",
                 reading.len()
             )));

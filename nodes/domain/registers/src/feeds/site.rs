@@ -3,11 +3,25 @@
 use super::{FeedRow, FeedSpec, ToldRow, bit};
 use schema::site::{Site, SiteTable};
 use schema::table::{Cell, Table, decode_row, encode_row};
+use std::sync::Arc;
 
 /// A row of a built-in register, with the feed as it is for that register.
-type Part = (FeedSpec, ToldRow);
+type Part = (Arc<FeedSpec>, ToldRow);
 
 impl ToldRow {
+    /// Stands for an empty value in a column that has no bit in `said`. No declared column has this type.
+    pub const CLEARED: Cell = Cell::Ints(Vec::new());
+
+    /// What the row says of a column, given its cell. A column without a bit is left out where its cell is empty.
+    pub fn value(&self, at: usize, cell: &Cell) -> Option<Cell> {
+        match cell {
+            _ if bit(at) != 0 => (self.said & bit(at) != 0).then(|| cell.clone()),
+            Cell::Null => None,
+            _ if *cell == Self::CLEARED => Some(Cell::Null),
+            _ => Some(cell.clone()),
+        }
+    }
+
     /// The row in today's layout, if it was written at a level at which the site's columns followed a narrower table.
     pub(super) fn widened(&self, table: &Table, level: u32) -> Option<Self> {
         let (width, added) = (table.width_at(level), table.added_columns().len());
@@ -56,7 +70,8 @@ impl FeedSpec {
     }
 
     fn of_values(&self, table: &SiteTable) -> Self {
-        Self { table: table.register().to_owned(), columns: Vec::new(), ..self.clone() }
+        let (feed, department) = (self.feed.clone(), self.department.clone());
+        Self { feed, department, table: table.register().to_owned(), columns: Vec::new(), ..*self }
     }
 
     fn split(
@@ -71,12 +86,13 @@ impl FeedSpec {
         }
         let named = if sent.gone { u64::MAX } else { sent.said };
         let values = layout.iter().zip(cells).enumerate().filter_map(|(at, ((name, _), cell))| {
-            let is_written = at < table.key_width() || (named & bit(at) != 0 && self.names(name));
-            Some((table.column(name).filter(|_| is_written)?, cell.clone()))
+            let is_key = at < table.key_width();
+            let value = if is_key || sent.gone { cell.clone() } else { sent.value(at, cell)? };
+            Some((table.column(name).filter(|_| is_key || self.names(name))?, value))
         });
         let subject = cells.first().and_then(Cell::as_text).unwrap_or_default();
         let values = table.rows(subject, &values.collect::<Vec<_>>())?;
-        let part = |spec: Self, cells: &[Cell], said: u64| {
+        let part = |spec: Arc<Self>, cells: &[Cell], said: u64| {
             let row = encode_row(cells).map_err(|error| error.to_string())?;
             let row = FeedRow { seq: sent.row.seq, time_us: sent.row.time_us, row };
             Ok((spec, ToldRow { row, said, gone: sent.gone }))
@@ -86,9 +102,11 @@ impl FeedSpec {
             positions.filter(|_| sent.gone).fold(0, |all, at| all | bit(at))
         };
         let base = built_in.filter(|it| self.owned(it) & named & !hidden(it) != 0);
-        let base = base.map(|it| part(self.clone(), &cells[..it.columns.len()], sent.said));
+        let base =
+            base.map(|it| part(Arc::new(self.clone()), &cells[..it.columns.len()], sent.said));
+        let of_values = Arc::new(self.of_values(table));
         base.into_iter()
-            .chain(values.iter().map(|row| part(self.of_values(table), row, u64::MAX)))
+            .chain(values.iter().map(|row| part(Arc::clone(&of_values), row, u64::MAX)))
             .collect()
     }
 }

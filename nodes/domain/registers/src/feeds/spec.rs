@@ -91,16 +91,19 @@ impl FeedSpec {
         Ok(table)
     }
 
+    fn owns(&self, column: &str) -> bool {
+        !KEPT_BY_STATE.contains(&column) && self.names(column)
+    }
+
     /// The owned columns, one bit each by position.
     pub fn owned(&self, table: &Table) -> u64 {
-        let is_owned = |name: &str| !KEPT_BY_STATE.contains(&name) && self.names(name);
         let columns = table.columns.iter().enumerate().skip(table.key);
-        columns.filter(|(_, column)| is_owned(column.name)).fold(0, |mask, (at, _)| mask | bit(at))
+        columns.filter(|(_, column)| self.owns(column.name)).fold(0, |mask, (at, _)| mask | bit(at))
     }
 
     /// Whether a row may name this column.
     pub fn takes(&self, table: &Table, at: usize) -> bool {
-        at < table.key || self.owned(table) & bit(at) != 0
+        at < table.key || table.columns.get(at).is_some_and(|column| self.owns(column.name))
     }
 
     pub fn lateness_us(&self) -> i64 {
@@ -112,7 +115,7 @@ impl FeedSpec {
     }
 }
 
-/// The bit of a column; no table has more than 64.
+/// The bit of a column. No built-in table has more than 64; for declared ones see [`super::ToldRow::value`].
 pub const fn bit(column: usize) -> u64 {
     if column < 64 { 1 << column } else { 0 }
 }

@@ -5,14 +5,15 @@ use super::rows::{standing, values_of};
 use crate::Registers;
 use crate::feeds::Value;
 use schema::table::{Cell, Mode, Table};
+use schema::text::shared;
 use schema::{Refusal, civil};
 
 fn check(registers: &Registers, key: &str) -> Result<(), Refusal> {
     if !registers.rows.has("resident", key.as_bytes()) || registers.imports.survivor(key) != key {
-        return Err(Refusal::NotFound(format!("no resident {key:.64}")));
+        return Err(Refusal::not_found(shared::no_resident_unquoted(format!("{key:.64}"))));
     }
     if registers.forgotten.has(key) || registers.rows.is_restricted(key) {
-        return Err(Refusal::Precondition(format!("{key} is restricted or forgotten")));
+        return Err(Refusal::precondition(format!("{key} is restricted or forgotten")));
     }
     Ok(())
 }
@@ -20,7 +21,7 @@ fn check(registers: &Registers, key: &str) -> Result<(), Refusal> {
 impl Editor<'_, '_> {
     pub(super) fn merge(&mut self, duplicate: &str, survivor: &str) -> Result<(), Refusal> {
         if duplicate == survivor {
-            return Err(Refusal::Invalid("name two different residents".to_owned()));
+            return Err(Refusal::invalid("name two different residents"));
         }
         check(self.writer.registers, duplicate)?;
         check(self.writer.registers, survivor)?;

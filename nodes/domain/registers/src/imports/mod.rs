@@ -57,8 +57,8 @@ pub struct Imports {
     pub decisions: OrdMap<String, Decision>,
     /// From the duplicate's key to the survivor's.
     merged: OrdMap<String, String>,
-    /// New ids are above this, after a restore. It is stored in a section of its own.
-    #[serde(skip)]
+    /// New ids are above this, after a restore.
+    #[serde(default, with = "schema::added")]
     pub id_floor: u64,
 }
 
@@ -78,10 +78,13 @@ pub struct Import {
     active_us: i64,
     /// Its journal was discarded, or it added rows to a history table.
     is_permanent: bool,
+    #[serde(with = "schema::positional")]
     journal: Vector<Arc<Chunk>>,
     /// What its undo could not revert. Undoing the later change uncovers it, and then reverts it too.
+    #[serde(with = "schema::positional")]
     covered: Vector<Arc<Chunk>>,
     /// Hashes of the keys of a running snapshot load.
+    #[serde(with = "schema::positional")]
     listed: OrdSet<u64>,
 }
 
@@ -146,9 +149,9 @@ pub struct Counts {
 pub struct Review {
     pub import: u64,
     /// Identifiers in it are masked.
-    pub summary: String,
+    pub summary: schema::Text,
     /// Key, probability and evidence.
-    pub candidates: Vec<(String, f64, String)>,
+    pub candidates: Vec<(String, f64, schema::Text)>,
     pub rows: Vec<HeldRow>,
 }
 
@@ -212,7 +215,7 @@ impl Import {
 }
 
 pub fn unknown(id: u64) -> Refusal {
-    Refusal::NotFound(format!("no import {id}: see `hearth import list`"))
+    Refusal::not_found(format!("no import {id}: see `hearth import list`"))
 }
 
 impl Imports {

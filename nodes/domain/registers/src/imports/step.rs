@@ -166,7 +166,7 @@ impl<'a, 'w> Editor<'a, 'w> {
         if import.phase != Phase::Running
             || !(is_holder || matches!(import.header.kind, Kind::Load { .. }))
         {
-            return Err(Refusal::Precondition(format!("import {id} is no longer running")));
+            return Err(Refusal::precondition(format!("import {id} is no longer running")));
         }
         (import.active_us, import.log_index) = (at.time_us, at.index);
         (self.recorder.kind, self.recorder.tables) = (import.header.kind, import.tables.clone());
@@ -195,7 +195,7 @@ impl<'a, 'w> Editor<'a, 'w> {
                 if toml.len() > PLAN_BYTES_MAX
                     || (plans.len() >= PLANS_MAX && !plans.contains_key(name))
                 {
-                    return Err(Refusal::Invalid(format!(
+                    return Err(Refusal::invalid(format!(
                         "a cluster keeps at most {PLANS_MAX} plans of {PLAN_BYTES_MAX} bytes each"
                     )));
                 }
@@ -249,7 +249,7 @@ impl<'a, 'w> Editor<'a, 'w> {
             return Ok(Some(Outcome::Done));
         }
         if is_permanent {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "import {id} cannot be undone: it added to a history table, or newer imports have filled the {} MiB \
                  kept for undoing",
                 JOURNAL_BYTES_MAX >> 20

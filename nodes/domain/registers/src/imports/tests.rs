@@ -184,7 +184,7 @@ fn erasing_or_forgetting_clears_journals_and_reviews() {
         let mut log = Log::new();
         let review = Review {
             summary: "secret".into(),
-            candidates: vec![("r1".into(), 0.5, String::new())],
+            candidates: vec![("r1".into(), 0.5, "".into())],
             ..Review::default()
         };
         let hold = Operation::Hold(vec![("m1".into(), review)]);

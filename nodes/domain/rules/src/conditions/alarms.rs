@@ -47,7 +47,7 @@ pub fn alarm_of(conditions: &Conditions, sight: &Sight<'_>) -> Option<Alarm> {
         event_us: sight.at_us,
         evidence: vec![sight.id.to_owned()],
         devices: vec![sight.device],
-        reason: judge.says.clone(),
+        reason: judge.says.text(),
     };
     let spot = Spot::Place(sight.subject_for(judge));
     Some(Alarm {
@@ -61,6 +61,13 @@ pub fn alarm_of(conditions: &Conditions, sight: &Sight<'_>) -> Option<Alarm> {
 pub fn is_muted(conditions: &Conditions, device: u32, kind: Kind) -> bool {
     conditions.plan.flap(kind).is_some_and(|it| it.mute)
         && conditions.kept.flaps.get((device, kind.code())).is_some_and(|it| it.is_faulty)
+}
+
+/// Whether a device [`is_muted`] in a kind by which a model may see somebody move.
+pub fn has_muted_movement(conditions: &Conditions, device: u32) -> bool {
+    let mut kinds =
+        super::flapping::KINDS.into_iter().filter(|it| !matches!(it, Kind::Gas | Kind::Smoke));
+    kinds.any(|kind| is_muted(conditions, device, kind))
 }
 
 /// Ends a device's own alarm that was counted at its receipt, if this old revocation is newer than the alarm.

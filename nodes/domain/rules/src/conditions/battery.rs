@@ -5,8 +5,9 @@ use super::engine::Conditions;
 use super::plan::ClassPlan;
 use super::sight::Sight;
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use registers::Directory;
-use schema::Kind;
+use schema::{Kind, Text};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -128,18 +129,16 @@ impl Conditions {
             let is_critical = battery == Battery::Critical
                 && !super::can_wait::is_routine_device(self, sight.device, registers);
             let grade = if is_critical { grades.battery_critical } else { grades.battery_low };
-            let left = days.map_or_else(String::new, |days| format!(", {days} days are left"));
+            let level =
+                messages::battery_level(registers.device(sight.device), sight.value / 1_000_000);
+            let left = days.map(|days| messages::battery_days_left(days.to_string()));
             let what = What::Fire {
                 severity: grade.severity,
                 level: grade.level,
                 event_us: sight.at_us,
                 evidence: vec![sight.id.to_owned()],
                 devices: vec![sight.device],
-                reason: format!(
-                    "the battery of {} is at {} %{left}",
-                    registers.device(sight.device),
-                    sight.value / 1_000_000
-                ),
+                reason: Text::join([level].into_iter().chain(left), ", "),
             };
             out.push(Verdict { alert, spot, what });
         } else if battery == Battery::Good

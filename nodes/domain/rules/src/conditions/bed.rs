@@ -8,6 +8,7 @@ use super::sight::{PlaceId, Sight};
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use super::watches::seen;
+use crate::messages;
 use crate::set::When;
 use schema::Kind;
 use std::sync::Arc;
@@ -122,7 +123,7 @@ impl Conditions {
         let told_us = tick::to_us(left) + i64::from(rule.out_s) * 1_000_000;
         let what = if sight.at_us < told_us {
             let time = self.plan.hours.timestamp(sight.at_us);
-            let reason = format!("event {} of {time} came late: back in bed by then", sight.id);
+            let reason = messages::event_came_late(sight.id, time, messages::was_back_in_bed());
             What::Wrong { event_us: sight.at_us, reason }
         } else {
             What::Over
@@ -144,7 +145,7 @@ impl Conditions {
             event_us: since_us,
             evidence: Vec::new(),
             devices: Vec::new(),
-            reason: format!("out of bed since {}", self.plan.hours.timestamp(since_us)),
+            reason: messages::out_of_bed_since(self.plan.hours.timestamp(since_us)),
         };
         let missed = self.beds(slot).filter(|(subject, it)| {
             it.bed == Bed::Empty
@@ -197,7 +198,7 @@ impl Conditions {
             return;
         }
         let subjects = self.judged_by(sight).into_iter();
-        let of_home = subjects.flat_map(|it| self.kept.beside_bed.range((it, 0)..=(it, u8::MAX)));
+        let of_home = subjects.flat_map(|it| self.kept.beside_bed.range((it, 0)..=(it, u16::MAX)));
         let later = of_home.filter(|(_, reading)| reading.at_us > sight.at_us);
         let later: Vec<_> = later.map(|(key, reading)| (*key, Arc::clone(reading))).collect();
         for (key, reading) in later {
@@ -242,7 +243,7 @@ impl Conditions {
                 let what = if sight.at_us <= rests_on_us {
                     let time = self.plan.hours.timestamp(sight.at_us);
                     let reason =
-                        format!("event {} of {time} came late: the bed was empty", sight.id);
+                        messages::event_came_late(sight.id, time, messages::bed_was_empty());
                     What::Wrong { event_us: sight.at_us, reason }
                 } else {
                     What::Over

@@ -1,11 +1,12 @@
 //! Devices that measure a body. Rules follow each of them separately, so that the readings of two people never mix.
 
 use super::engine::Conditions;
+use super::erasure::remove_owner;
 use super::home::{Bed, BedState};
 use super::nights::OF_DEVICE;
 use super::plan::Test;
 use super::sight::{PlaceId, Sight};
-use imbl::OrdSet;
+use imbl::{OrdMap, OrdSet};
 use registers::{Assignment, SlotMap};
 use schema::{Kind, Kinds, Subject};
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,7 @@ pub(super) struct BodySensor {
     pub(super) wearer: Option<u32>,
     room: Option<Arc<str>>,
     pub(super) bed: BedState,
-    /// A bit for each kind that it has sent, and for each that it has sent for this wearer.
+    /// A bit for each kind with a code below 128 that it has sent, and for each that it has sent for this wearer.
     kinds: u128,
     wearers_kinds: u128,
 }
@@ -28,6 +29,9 @@ pub struct BodySensors {
     pub(super) by_device: SlotMap<BodySensor>,
     /// Slots of a home and of a device in it.
     by_home: OrdSet<(u32, u32)>,
+    /// By device and code, the kinds that it has sent and that have no bit: whether also for its present wearer.
+    #[serde(default, with = "schema::added", skip_serializing_if = "OrdMap::is_empty")]
+    pub(super) later_kinds: OrdMap<(u32, u16), bool>,
 }
 
 impl BodySensors {
@@ -36,7 +40,23 @@ impl BodySensors {
     }
 
     pub fn has_sent(&self, device: u32, kind: Kind) -> bool {
-        self.by_device.get(device).is_some_and(|it| it.kinds >> kind.code() & 1 == 1)
+        self.by_device.get(device).is_some_and(|it| self.sent(device, it, kind).is_some())
+    }
+
+    /// If the device has sent this kind: whether also for its present wearer.
+    #[inline]
+    fn sent(&self, device: u32, sensor: &BodySensor, kind: Kind) -> Option<bool> {
+        match bit_of(kind) {
+            Some(bit) => (sensor.kinds & bit != 0).then_some(sensor.wearers_kinds & bit != 0),
+            None => self.later_kinds.get(&(device, kind.code())).copied(),
+        }
+    }
+
+    fn change_wearer(&mut self, device: u32, sensor: &mut BodySensor) {
+        sensor.wearers_kinds = 0;
+        for (key, _) in self.later_kinds.clone().range((device, 0)..=(device, u16::MAX)) {
+            self.later_kinds.insert(*key, false);
+        }
     }
 
     pub fn prefetch(&self, devices: impl Iterator<Item = usize> + Clone) {
@@ -55,6 +75,10 @@ impl BodySensors {
         }
         Some(sensor)
     }
+}
+
+fn bit_of(kind: Kind) -> Option<u128> {
+    1_u128.checked_shl(kind.code().into())
 }
 
 /// How a reading's wearer compares with that of the device's previous reading of the same kind.
@@ -77,10 +101,10 @@ pub enum Signal {
 
 /// Records whose a body reading is. Call it before [`Conditions::see`].
 pub fn assign(conditions: &mut Conditions, sight: &Sight<'_>, to: &Assignment) -> WearerChange {
-    let (home, bit) = (sight.place.as_home(), 1_u128 << sight.kind.code());
+    let home = sight.place.as_home();
     if conditions.kept.bodies.by_device.get(sight.device).is_some_and(|known| {
         (known.home, known.wearer, &known.room) == (home, to.wearer, &to.room)
-            && known.wearers_kinds & bit != 0
+            && conditions.kept.bodies.sent(sight.device, known, sight.kind) == Some(true)
     }) {
         return WearerChange::Same;
     }
@@ -93,14 +117,19 @@ pub fn assign(conditions: &mut Conditions, sight: &Sight<'_>, to: &Assignment) -
     if has_moved {
         sensor.bed = BedState::default();
     }
+    let bodies = &mut conditions.kept.bodies;
     if sensor.wearer != to.wearer {
-        sensor.wearers_kinds = 0;
+        bodies.change_wearer(sight.device, &mut sensor);
     }
-    let change = match (sensor.kinds & bit, sensor.wearers_kinds & bit) {
-        (0, _) => WearerChange::First,
-        (_, 0) => WearerChange::Changed,
-        _ => WearerChange::Same,
+    let change = match bodies.sent(sight.device, &sensor, sight.kind) {
+        None => WearerChange::First,
+        Some(false) => WearerChange::Changed,
+        Some(true) => WearerChange::Same,
     };
+    let bit = bit_of(sight.kind).unwrap_or(0);
+    if bit == 0 {
+        bodies.later_kinds.insert((sight.device, sight.kind.code()), true);
+    }
     let sensor = BodySensor {
         home,
         wearer: to.wearer,
@@ -179,6 +208,7 @@ pub fn erase_wearer(conditions: &mut Conditions, resident: u32) {
 
 pub(super) fn erase_body_sensor(conditions: &mut Conditions, device: u32) {
     if conditions.kept.bodies.remove(device).is_some() {
+        remove_owner(&mut conditions.kept.bodies.later_kinds, device);
         forget_body(conditions, device);
     }
 }
@@ -189,9 +219,7 @@ fn forget_body(conditions: &mut Conditions, device: u32) {
     for rule in 0..conditions.plan.judges.len() as u16 {
         conditions.drop_watch(place, rule);
     }
-    for code in 0..Kind::CODES as u8 {
-        conditions.kept.beside_bed.remove(&(place, code));
-    }
+    remove_owner(&mut conditions.kept.beside_bed, place);
     for rule in 0..conditions.plan.nights.len() as u8 {
         conditions.kept.nights.remove(&(device, rule | OF_DEVICE));
     }

@@ -2,7 +2,7 @@
 
 use super::engine::Conditions;
 use super::verdict::{Verdict, What};
-use registers::{Directory, device_kind};
+use registers::Directory;
 use schema::{Kind, Severity};
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ pub fn kind_can_wait(conditions: &Conditions, alert: &str) -> bool {
 }
 
 /// A detector that flaps cannot be believed, which is a fault.
-pub(super) fn flapping_alert(conditions: &Conditions, kind: u8) -> Arc<str> {
+pub(super) fn flapping_alert(conditions: &Conditions, kind: u16) -> Arc<str> {
     let is_minor = conditions.plan.grades.fault.severity == Severity::Minor;
     if conditions.kept.signs.is_enabled && is_minor && ROUTINE.map(Kind::code).contains(&kind) {
         FLAPPING.into()
@@ -44,7 +44,7 @@ pub(super) fn is_routine_device(
     slot: u32,
     registers: Directory<'_>,
 ) -> bool {
-    let kind = registers.rows.text("device", registers.device(slot), "kind").map(device_kind);
+    let kind = registers.rows.kind_of_device(registers.device(slot));
     conditions.kept.signs.is_enabled
         && conditions.plan.grades.battery_critical.severity != Severity::Critical
         && ROUTINE.iter().any(|it| *it != Kind::Bed && Some(it.as_str()) == kind)

@@ -10,15 +10,16 @@ use super::kept::Timer;
 use super::sight::Sight;
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use crate::set::When;
 use schema::event::REPLAY;
-use schema::{EventRef, Severity};
+use schema::{EventRef, Severity, Text};
 use std::cmp::Reverse;
 use std::sync::Arc;
 
 /// What stands as the kind of such a [`Flap`]: its `last_us` is how far the device is behind, its
 /// `changes` are when it said so, and `is_over` that it spoke of a critical hazard since the first of them.
-const CLOCK: u8 = u8::MAX;
+const CLOCK: u16 = 255;
 /// So many events, so far apart...
 const EVENTS: usize = 3;
 const APART_US: i64 = HOUR_US / 6;
@@ -170,18 +171,11 @@ impl Conditions {
     ) -> Verdict {
         let grade = self.plan.grades.fault;
         let (mut severity, mut level) = (grade.severity, grade.level);
-        let mut reason = format!(
-            "its clock is {} hours behind, or its events wait for so long: until that is mended only \
-             its critical alarms wake anybody",
-            behind_us / HOUR_US
-        );
+        let mut reason = messages::device_clock_behind(behind_us / HOUR_US);
         if let Some(since_us) = unheard_since_us {
             (severity, level) = (Severity::Critical, CENTRE);
             let since = self.plan.hours.timestamp(since_us);
-            reason = format!(
-                "call the home: a critical alarm of this device came after {since} and woke nobody, as its \
-                 clock was not known yet; {reason}"
-            );
+            reason = Text::join([messages::critical_alarm_unheard(since), reason], "; ");
         }
         let what = What::Fire {
             severity,

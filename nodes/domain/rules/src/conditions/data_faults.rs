@@ -3,9 +3,10 @@
 use super::engine::Conditions;
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use imbl::{OrdMap, OrdSet};
 use schema::samples::{SampleFault, Samples};
-use schema::{EventRef, Kind, Paged};
+use schema::{EventRef, Kind, Paged, Text};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -18,9 +19,10 @@ pub struct DataFaults {
     /// By device slot: what is wrong with its newest samples, and their duration.
     samples: OrdMap<u32, (SampleFault, i64)>,
     /// By device slot, for breathing and pulse.
+    #[serde(with = "schema::positional")]
     vital_signs: Paged<[EqualReadings; 2]>,
-    /// The slots of the devices whose newest samples no model has read. It is stored in a section of its own.
-    #[serde(skip)]
+    /// The slots of the devices whose newest samples no model has read.
+    #[serde(default, with = "schema::added")]
     pub unread: OrdSet<u32>,
 }
 
@@ -118,8 +120,8 @@ pub fn check_data(
     }
     if faults.has(device) != had && !(had && faults.unread.contains(&device)) {
         let reason = match faults.of_samples(device) {
-            Some(fault) => format!("its samples {fault}, so it detects no fall"),
-            None => format!("its {kind} is stuck at one value"),
+            Some(fault) => messages::samples_faulty(fault.to_string()),
+            None => messages::sensor_stuck(kind.to_string()),
         };
         report_fault(conditions, device, event.event_id, (!had).then_some(reason));
     }
@@ -139,7 +141,7 @@ pub fn check_reader(conditions: &mut Conditions, device: u32, event_id: &str, is
         }
     } else {
         faults.unread.insert(device);
-        let reason = "no model reads its samples, so it detects no fall".to_owned();
+        let reason = messages::samples_unread();
         report_fault(conditions, device, event_id, Some(reason));
     }
 }
@@ -154,7 +156,7 @@ pub(super) fn report_fault(
     conditions: &mut Conditions,
     device: u32,
     event_id: &str,
-    reason: Option<String>,
+    reason: Option<Text>,
 ) {
     let what = reason.map_or(What::Over, |reason| What::Fire {
         severity: conditions.plan.grades.fault.severity,

@@ -5,9 +5,10 @@ use super::device::Life;
 use super::engine::Conditions;
 use super::flapping::number_of;
 use super::tick::{self, TICKS_PER_S};
+use crate::messages;
 use imbl::OrdMap;
 use registers::{Directory, device_kind};
-use schema::{EventRef, Kind, Paged, marks};
+use schema::{EventRef, Kind, Paged, Text, marks};
 use serde::{Deserialize, Serialize};
 
 /// What detectors are registered as. A button is none, since it has nothing to report until it is pressed. Stored by
@@ -65,6 +66,13 @@ fn bit(kind: Kind) -> u8 {
     DETECTED.iter().position(|it| *it == kind).map_or(0, |at| 1 << at)
 }
 
+/// The reason for the mark `hearth.fault`.
+pub fn fault_reason(mark: &str) -> Text {
+    let fields: String =
+        mark.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect();
+    messages::alarm_field_unread(fields)
+}
+
 /// Opens the fault that an entry point has found for a device. Returns whether the event is such.
 #[inline]
 pub fn report_unread(conditions: &mut Conditions, device: u32, event: &EventRef<'_>) -> bool {
@@ -73,8 +81,7 @@ pub fn report_unread(conditions: &mut Conditions, device: u32, event: &EventRef<
         return false;
     }
     if !super::is_replay(event) {
-        let reason = reason.chars().filter(|it| !it.is_control()).take(REASON_CHARS_MAX).collect();
-        report_fault(conditions, device, event.event_id, Some(reason));
+        report_fault(conditions, device, event.event_id, Some(fault_reason(reason)));
     }
     true
 }
@@ -124,7 +131,7 @@ pub fn check_own_kind(
 /// What an upgraded cluster knows from the time before it noted this.
 fn has_earlier_reading(conditions: &Conditions, device: u32, own: Kind) -> bool {
     let kept = &conditions.kept;
-    let mut stored = kept.previous.values.range((device, 0)..=(device, u8::MAX));
+    let mut stored = kept.previous.values.range((device, 0)..=(device, u16::MAX));
     let last_side = kept.devices.get(device as usize).map_or(0, |it| it.side().0);
     (last_side != 0 && last_side == number_of(own))
         || kept.bodies.has_sent(device, own)
@@ -144,7 +151,7 @@ fn count_other_report(
     if reports.count >= REPORTS && at.saturating_sub(reports.first) >= REPORTS_TICKS {
         // Counted afresh, so that a case that was closed without a repair comes again.
         *reports = OtherReports { is_faulty: true, ..new };
-        let reason = format!("it reports, but has never sent a reading of {own}");
+        let reason = messages::sensor_never_read(own.to_string());
         report_fault(conditions, device, event_id, Some(reason));
     }
 }

@@ -8,6 +8,7 @@ use super::plan::ClassPlan;
 use super::sight::Sight;
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use registers::Directory;
 use std::sync::Arc;
 
@@ -168,7 +169,7 @@ impl Conditions {
         let what = if seen < missing_from {
             let (id, name) = (sight.id, registers.device(slot));
             let time = self.plan.hours.timestamp(sight.at_us);
-            let reason = format!("event {id} of {time} came late: {name} was not silent");
+            let reason = messages::event_came_late(id, time, messages::device_was_heard(name));
             What::Wrong { event_us: sight.at_us, reason }
         } else {
             What::Over
@@ -235,7 +236,7 @@ impl Conditions {
             event_us: 0,
             evidence: Vec::new(),
             devices: vec![slot],
-            reason: format!("{} was last heard at {since}", registers.device(slot)),
+            reason: messages::device_last_heard(registers.device(slot), since),
         };
         let alert = Arc::clone(&self.plan.words.offline);
         out.push(Verdict { alert, spot: Spot::Device(slot), what });

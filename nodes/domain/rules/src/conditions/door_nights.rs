@@ -7,9 +7,10 @@ use super::set_back::{cap_ticks, change_each};
 use super::sight::Sight;
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use imbl::OrdMap;
 use schema::calendar::SetBack;
-use schema::{Kind, Paged, RESIDENT_ONLY, Severity};
+use schema::{EventRef, Kind, Paged, Quality, RESIDENT_ONLY, Severity, effective_time_us};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -22,8 +23,10 @@ const USES_MAX: usize = 255;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DoorNights {
     /// By the home's slot: the tick at which somebody was last seen indoors; 0 for never.
+    #[serde(with = "schema::positional")]
     indoors: Paged<u32>,
     /// By the home's slot, for homes whose door has been used at night.
+    #[serde(with = "schema::positional")]
     homes: OrdMap<u32, HomeNights>,
 }
 
@@ -102,6 +105,17 @@ impl DoorNights {
     }
 }
 
+/// Whether the rules ignore an event for its age. Replayed movement teaches them as long as its night is compared.
+pub fn is_too_old(conditions: &Conditions, event: &EventRef<'_>, kind: Kind, now_us: i64) -> bool {
+    let teaches = || {
+        conditions.kept.signs.is_enabled
+            && crate::is_replay(event)
+            && conditions.plan.is_movement(kind)
+            && now_us - event.event_time_us <= i64::from(COMPARED) * tick::TICK_US + DAY_US
+    };
+    effective_time_us(event.event_time_us, now_us).1 == Quality::Backfill && !teaches()
+}
+
 fn dawn_of(conditions: &Conditions, at: u32) -> Option<u32> {
     let (hours, at_us) = (&conditions.plan.hours, tick::to_us(at));
     hours.is_night(at_us).then(|| tick::floor(hours.dawn(at_us)))
@@ -171,9 +185,7 @@ fn count_door(
         event_us: sight.at_us,
         evidence: vec![sight.id.to_owned()],
         devices: vec![sight.device],
-        reason: format!(
-            "the front door was used {uses} times in an hour; {usual} are usual at night"
-        ),
+        reason: messages::door_used_often(uses, usual),
     };
     Some(Verdict { alert: rule.alert.as_str().into(), spot: Spot::Place(sight.place), what })
 }

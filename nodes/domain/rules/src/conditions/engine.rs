@@ -13,6 +13,7 @@ use super::sight::{PlaceId, Sight};
 use super::verdict::{Spot, Verdict, What};
 use super::wheel::Wheel;
 use super::{outings, tick, yielded};
+use crate::messages;
 use crate::set::Rules;
 use imbl::OrdMap;
 use registers::Directory;
@@ -320,11 +321,10 @@ impl Conditions {
                 event_us: sight.at_us,
                 evidence: vec![sight.id.to_owned()],
                 devices: vec![sight.device],
-                reason: format!(
-                    "the {} sensor changed {} times within {} s",
-                    sight.kind,
+                reason: messages::sensor_changes_often(
+                    sight.kind.to_string(),
                     flap_plan.changes,
-                    flap_plan.within_us / 1_000_000
+                    flap_plan.within_us / 1_000_000,
                 ),
             };
             let alert = flapping_alert(self, sight.kind.code());
@@ -334,7 +334,7 @@ impl Conditions {
     }
 
     /// No change for so long: the device is sound, or not worth remembering.
-    pub(super) fn look_at_flap(&mut self, device: u32, kind: u8, out: &mut Vec<Verdict>) {
+    pub(super) fn look_at_flap(&mut self, device: u32, kind: u16, out: &mut Vec<Verdict>) {
         let Some(flap) = self.kept.flaps.remove((device, kind)) else { return };
         if flap.is_faulty && !self.kept.flaps.of(device).any(|(_, other)| other.is_faulty) {
             let alert = flapping_alert(self, kind);

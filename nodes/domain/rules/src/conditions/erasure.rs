@@ -1,4 +1,4 @@
-//! Drops what the rules have learned of a home whose readings are erased.
+//! Drops what the rules have learned of a home whose readings are erased, or of a retired kind.
 
 use super::body_sensors;
 use super::engine::Conditions;
@@ -6,6 +6,36 @@ use super::home::Home;
 use super::kept::Timer;
 use super::nights::OF_DEVICE;
 use super::sight::PlaceId;
+use imbl::OrdMap;
+use schema::Kind;
+
+/// Removes what a map by owner and kind has of one owner.
+pub(super) fn remove_owner<K: Ord + Copy, V: Clone>(map: &mut OrdMap<(K, u16), V>, owner: K) {
+    let keys: Vec<_> = map.range((owner, 0)..=(owner, u16::MAX)).map(|(key, _)| *key).collect();
+    for key in keys {
+        map.remove(&key);
+    }
+}
+
+/// Removes what a map by owner and kind has of one kind.
+pub(super) fn remove_kind<K: Ord + Copy, V: Clone>(map: &mut OrdMap<(K, u16), V>, kind: Kind) {
+    let keys: Vec<_> = map.keys().filter(|key| key.1 == kind.code()).copied().collect();
+    for key in keys {
+        map.remove(&key);
+    }
+}
+
+/// Drops the last readings of a kind that no rule reads.
+pub fn forget_kind(conditions: &mut Conditions, kind: Kind) {
+    let kept = &mut conditions.kept;
+    remove_kind(&mut kept.previous.values, kind);
+    if let Some(dropped) = &mut kept.previous.dropped_totals {
+        remove_kind(dropped, kind);
+    }
+    remove_kind(&mut kept.signs.sensors, kind);
+    remove_kind(&mut kept.bodies.later_kinds, kind);
+    kept.states.forget_kind(kind);
+}
 
 /// The readings that a rule is watching stay if the home `has_open_case`, which they have to clear.
 pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_open_case: bool) {
@@ -19,8 +49,8 @@ pub fn erase_home(conditions: &mut Conditions, home: u32, devices: &[u32], has_o
     for rule in 0..=u8::MAX {
         kept.idle.remove(&(home, rule));
         kept.nights.remove(&(home, rule & !OF_DEVICE));
-        kept.beside_bed.remove(&(place, rule));
     }
+    remove_owner(&mut kept.beside_bed, place);
     for device in devices {
         kept.previous.erase(*device);
         kept.states.erase(*device);

@@ -37,7 +37,7 @@ pub enum Turned {
 
 /// Kinds whose last side stands with the device, so that nothing more is remembered of one that never
 /// changes.
-const KINDS: [Kind; 7] =
+pub(super) const KINDS: [Kind; 7] =
     [Kind::Door, Kind::Contact, Kind::Water, Kind::Gas, Kind::Smoke, Kind::Bed, Kind::Motion];
 
 /// The number of such a kind, counted from 1; 0 for others.

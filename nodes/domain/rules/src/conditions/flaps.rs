@@ -11,8 +11,11 @@ use std::collections::BTreeMap;
 const BUCKETS: u32 = 1 << 16;
 
 /// A device and a kind.
-type Key = (u32, u8);
-type Stored = BTreeMap<Key, Flap>;
+type Key = (u32, u16);
+type Stored = BTreeMap<StoredKey, Flap>;
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct StoredKey(u32, #[serde(with = "schema::widened")] u16);
 
 /// Copies share nearly all of it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -69,8 +72,8 @@ impl Flaps {
 impl From<Stored> for Flaps {
     fn from(stored: Stored) -> Self {
         let mut flaps = Self::default();
-        for (key, flap) in stored {
-            flaps.insert(key, flap);
+        for (StoredKey(device, kind), flap) in stored {
+            flaps.insert((device, kind), flap);
         }
         flaps
     }
@@ -78,7 +81,8 @@ impl From<Stored> for Flaps {
 
 impl From<Flaps> for Stored {
     fn from(flaps: Flaps) -> Self {
-        flaps.buckets.iter().flatten().cloned().collect()
+        let all = flaps.buckets.iter().flatten();
+        all.map(|((device, kind), flap)| (StoredKey(*device, *kind), flap.clone())).collect()
     }
 }
 
@@ -99,7 +103,7 @@ mod tests {
         /// Devices that share buckets, too; a copy stays as it was.
         #[test]
         fn they_are_found_and_stored_as_an_ordered_map(
-            steps in prop::collection::vec((0..3_u32, 0..3_u32, 0..2_u8, any::<Option<i64>>()), 0..60),
+            steps in prop::collection::vec((0..3_u32, 0..3_u32, 0..2_u16, any::<Option<i64>>()), 0..60),
         ) {
             let (mut flaps, mut map) = (Flaps::default(), OrdMap::new());
             for (round, slot, kind, last_us) in steps {

@@ -10,6 +10,7 @@ use super::plan::Plan;
 use super::sight::{PlaceId, Sight};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use registers::Directory;
 use schema::Kind;
 use serde::{Deserialize, Serialize};
@@ -210,7 +211,7 @@ impl Conditions {
             }
             let what = if is_late {
                 let time = self.plan.hours.timestamp(sight.at_us);
-                let reason = format!("event {} of {time} came late: somebody moved", sight.id);
+                let reason = messages::event_came_late(sight.id, time, messages::somebody_moved());
                 What::Wrong { event_us: sight.at_us, reason }
             } else {
                 What::Over

@@ -4,8 +4,9 @@ use super::home::Home;
 use super::hours::{DAY_US, HOUR_US, Hours};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::What;
+use crate::messages;
 use crate::set::{InactivityRule, Rules};
-use schema::Severity;
+use schema::{Severity, Text};
 use std::sync::Arc;
 
 /// Hours of habit that are looked through: two weeks.
@@ -181,35 +182,31 @@ impl IdlePlan {
     }
 
     /// Why it is told, for who looks after the person.
-    fn reason(&self, hours: &Hours, home: &Home, now_us: i64) -> String {
+    fn reason(&self, hours: &Hours, home: &Home, now_us: i64) -> Text {
         let since_us = tick::to_us(self.since(home));
-        let (what, usual_us, when) = if self.only_door {
-            ("door", home.habit.doors_us(), "the longest time between two doors".to_owned())
+        let (time, local, lasted) =
+            (hours.timestamp(since_us), hours.text(since_us), span(now_us - since_us));
+        let usual = |us| if us == 0 { messages::span_unknown() } else { span(us) };
+        let mut parts = if self.only_door {
+            let usual = messages::usual_time_between_doors(usual(home.habit.doors_us()));
+            vec![messages::no_door_since(time, local, lasted), usual]
         } else {
             let hour = hours.hour(now_us);
             let (from, to) = ((hour + 23) % 24, (hour + 2) % 24);
-            let when = format!("the longest usual silence between {from} and {to} o'clock");
-            ("movement", home.habit.usual_us(hour), when)
+            let usual = messages::usual_stillness(from, to, usual(home.habit.usual_us(hour)));
+            vec![messages::no_movement_since(time, local, lasted), usual]
         };
-        let mut said = format!(
-            "no {what} since {} ({} local time), for {}; {when} is {}",
-            hours.timestamp(since_us),
-            hours.text(since_us),
-            span(now_us - since_us),
-            if usual_us == 0 { "not known".to_owned() } else { span(usual_us) }
-        );
         if self.may_be_out(home) {
-            said += "; the last was the door, so that somebody may be out";
+            parts.push(messages::door_was_last());
         } else if self.asleep_us > 0 && home.breath > home.moved {
-            said += "; breath was seen until ";
-            said += &hours.text(tick::to_us(home.breath));
+            parts.push(messages::breath_seen_until(hours.text(tick::to_us(home.breath))));
         }
-        said
+        Text::join(parts, "; ")
     }
 }
 
 /// A time span in hours and minutes.
-fn span(us: i64) -> String {
+fn span(us: i64) -> Text {
     let minutes = us / (HOUR_US / 60);
-    format!("{} h {:02} min", minutes / 60, minutes % 60)
+    messages::span_in_hours(minutes / 60, format!("{:02}", minutes % 60))
 }

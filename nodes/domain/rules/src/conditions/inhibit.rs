@@ -8,6 +8,7 @@ use super::outage::Fleet;
 use super::plan::ClassPlan;
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use registers::Directory;
 use std::sync::Arc;
 
@@ -76,10 +77,7 @@ impl Conditions {
                 event_us: 0,
                 evidence: Vec::new(),
                 devices: Vec::new(),
-                reason: format!(
-                    "{} of {} devices of {name} that should have spoken are silent",
-                    vote.silent, vote.voters
-                ),
+                reason: messages::devices_silent_together(vote.silent, vote.voters, &*name),
             };
             let alert = Arc::clone(&self.plan.words.outage);
             out.push(Verdict { alert, spot: Spot::Group(Arc::clone(&name)), what });

@@ -1,5 +1,6 @@
 //! Compiles the rules over readings.
 
+use super::description::Description;
 use super::implied_rules;
 use super::plan::{Judge, PartPlan, Test, micros, seconds};
 use crate::set::{AlertRule, PRESENCE, Rules, TogetherRule, When};
@@ -13,7 +14,7 @@ pub(super) fn judges(rules: &Rules, kinds: &Kinds) -> Vec<Judge> {
         let mut judge = single(rules, kinds, &rule);
         judge.identity.0.push_str(" implied");
         if rule.for_s == 0 {
-            judge.says = format!("the device's own alarm: {}", rule.kind);
+            judge.says = Description::DeviceAlarm { kind: rule.kind };
         }
         judge
     };
@@ -25,22 +26,17 @@ pub(super) fn judges(rules: &Rules, kinds: &Kinds) -> Vec<Judge> {
 
 fn single(rules: &Rules, kinds: &Kinds, rule: &AlertRule) -> Judge {
     let (count, within_us) = (rule.count.max(1) as usize, seconds(rule.within_s));
-    let side = if rule.below { "at or under" } else { "at or over" };
-    let about = format!("{} {side} {}", rule.kind, rule.threshold);
-    let (test, says) = if rule.of > 0 {
-        let says = format!("{count} of {} readings of {about}", rule.of);
-        (Test::Of { count, of: rule.of as usize }, says)
+    let test = if rule.of > 0 {
+        Test::Of { count, of: rule.of as usize }
     } else if rule.for_s > 0 {
         let for_us = seconds(rule.for_s);
         let (cap_us, gap_us) = (seconds(rule.for_cap_s), 2 * for_us);
-        (Test::For { for_us, cap_us, gap_us }, format!("{about} for {} s", rule.for_s))
+        Test::For { for_us, cap_us, gap_us }
     } else if let Some(slope) = rule.slope_per_min {
-        let says = format!("{about}, changing {slope} a minute");
         let slope = if rule.below { -micros(slope) } else { micros(slope) };
-        (Test::Slope { count: count.max(2), within_us, slope }, says)
+        Test::Slope { count: count.max(2), within_us, slope }
     } else {
-        let says = format!("{count} readings of {about} within {} s", rule.within_s);
-        (Test::Within { count, within_us }, says)
+        Test::Within { count, within_us }
     };
     let part = PartPlan {
         kind: kinds.find(&rule.kind),
@@ -62,7 +58,7 @@ fn single(rules: &Rules, kinds: &Kinds, rule: &AlertRule) -> Judge {
         debounce_us: i64::from(rule.debounce_ms) * 1_000,
         paging_age_us: seconds(age_s),
         identity: (format!("{}>{}", rule.kind, rule.alert), 0),
-        says,
+        says: Description::Single(Box::new(rule.clone())),
     }
 }
 
@@ -91,7 +87,7 @@ fn together(rules: &Rules, kinds: &Kinds, rule: &TogetherRule) -> Judge {
         debounce_us: 0,
         paging_age_us: seconds(rules.paging_age_s),
         identity: (format!("{}>{}", kinds.join("+"), rule.alert), 0),
-        says: format!("{need} of {} within {} s", kinds.join(", "), rule.within_s),
+        says: Description::Together { need, kinds: kinds.join(", "), within_s: rule.within_s },
         parts,
     }
 }

@@ -24,7 +24,7 @@ use std::sync::Arc;
 pub enum Timer {
     Watch(PlaceId, u16),
     /// A device and a kind.
-    Flap(u32, u8),
+    Flap(u32, #[serde(with = "schema::widened")] u16),
     /// A home, and when its bed was left.
     Bed(u32, u32),
     /// A home and a rule over nights.
@@ -56,16 +56,23 @@ pub struct Kept {
     pub resumed: u32,
     pub watches: OrdMap<(PlaceId, u16), Arc<Watch>>,
     /// The newest reading of a home and a kind that would count if somebody lay in the bed.
-    pub beside_bed: OrdMap<(PlaceId, u8), Arc<Seen>>,
+    #[serde(with = "schema::positional")]
+    pub beside_bed: OrdMap<(PlaceId, u16), Arc<Seen>>,
+    #[serde(with = "schema::positional")]
     pub flaps: Flaps,
+    #[serde(with = "schema::positional")]
     pub timers: Timers,
     /// By the home's slot.
+    #[serde(with = "schema::positional")]
     pub homes: Paged<Home>,
     /// Inactivity that was told, by home and rule. From 128 on rules are those over outings.
+    #[serde(with = "schema::positional")]
     pub idle: OrdMap<(u32, u8), Idle>,
     /// By home and rule, or by device and rule plus 128.
+    #[serde(with = "schema::positional")]
     pub nights: OrdMap<(u32, u8), Packed<Nights>>,
     /// By the device's slot.
+    #[serde(with = "schema::positional")]
     pub devices: Paged<Device>,
     /// Names of `device.kind`, counted from 1 in [`Device::class`].
     pub classes: Vector<Arc<str>>,
@@ -73,27 +80,22 @@ pub struct Kept {
     pub gateways: Vector<Arc<str>>,
     pub silences: OrdMap<Arc<str>, Silence>,
     /// By the device's slot; shorter than the devices where none of those behind has a battery.
+    #[serde(with = "schema::positional")]
     pub charges: Paged<Charge>,
     /// Devices that were told to be at the end of their life.
     pub worn: OrdSet<Arc<str>>,
     /// The device of the register whose age was looked at last.
     pub aged: Arc<str>,
-    /// Stored in the section `pauses`.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub pauses: Pauses,
-    /// Stored in a section of its own.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub previous: Previous,
-    /// Stored in the section `attribution`.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub bodies: BodySensors,
-    /// Stored in the section `device_states`.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub states: super::states::DeviceStates,
-    /// Stored in the section `signs`.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub signs: super::signs::Signs,
-    /// Stored in the section `door_nights`.
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub door_nights: super::door_nights::DoorNights,
 }

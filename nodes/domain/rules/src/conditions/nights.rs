@@ -7,6 +7,7 @@ use super::packed::Packed;
 use super::plan::NightPlan;
 use super::sight::{PlaceId, Sight};
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use crate::set::NightMeasure;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -186,12 +187,12 @@ impl Conditions {
                 event_us: dawn_us,
                 evidence: Vec::new(),
                 devices: Vec::new(),
-                reason: format!(
-                    "{} of the night was {}; of {count} nights before it was {}, the limit is {}",
-                    night.says,
+                reason: messages::night_unusual(
+                    night.says(),
                     night.in_words(value),
+                    count,
                     night.in_words(usual),
-                    night.in_words(limit)
+                    night.in_words(limit),
                 ),
             },
             None if was_told => What::Over,

@@ -7,6 +7,7 @@ use super::kept::Timer;
 use super::sight::{PlaceId, Sight};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use crate::set::{Rules, When};
 use registers::Directory;
 use schema::{Kind, RESIDENT_ONLY, Severity};
@@ -105,7 +106,7 @@ impl Conditions {
             let Some(told) = self.kept.idle.remove(&(slot, FIRST + rule as u8)) else { continue };
             let what = if sight.at_us < told.raised_us {
                 let time = plan.hours.timestamp(sight.at_us);
-                let reason = format!("event {} of {time} came late: somebody was in", sight.id);
+                let reason = messages::event_came_late(sight.id, time, messages::somebody_was_in());
                 What::Wrong { event_us: sight.at_us, reason }
             } else {
                 What::Over
@@ -172,11 +173,10 @@ impl Conditions {
             event_us: door_us,
             evidence: Vec::new(),
             devices: Vec::new(),
-            reason: format!(
-                "the front door was used at {} ({} local time); in {} min nobody was seen indoors",
+            reason: messages::gone_since_door(
                 plan.hours.timestamp(door_us),
                 plan.hours.text(door_us),
-                (now_us - door_us) / MINUTE_US
+                (now_us - door_us) / MINUTE_US,
             ),
         };
         out.push(Verdict { alert: Arc::clone(&outing.alert), spot: Spot::Place(place), what });

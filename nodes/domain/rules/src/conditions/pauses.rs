@@ -10,6 +10,7 @@ use super::sight::{PlaceId, Sight};
 use super::silent_homes::{self, Census};
 use super::tick::{self, TICKS_PER_S};
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use imbl::{OrdMap, OrdSet, Vector};
 use registers::Directory;
 use schema::calendar::{MINUTE_US, SetBack};
@@ -263,7 +264,7 @@ fn clear_stillness(conditions: &mut Conditions, slot: u32, out: &mut Vec<Verdict
     if let Some(home) = conditions.home_mut(slot) {
         home.told &= !IDLE_BITS;
     }
-    let reason = "everybody who lives here is recorded as away".to_owned();
+    let reason = messages::stillness_while_away();
     let what = What::Wrong { event_us: conditions.kept.now_us, reason };
     let spot = || Spot::Place(PlaceId::home(slot));
     out.extend(alerts.into_iter().map(|alert| Verdict { alert, spot: spot(), what: what.clone() }));

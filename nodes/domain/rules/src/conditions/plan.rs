@@ -1,11 +1,13 @@
 //! The rule set as the engine looks rules up: by kind, in whole numbers. Derived, never stored.
 
+use super::description::{Description, reading};
 use super::hours::Hours;
 use super::idle_plan::{IdlePlan, idle_plans};
 use super::outings::{OutingPlan, outing_plans};
 use super::tick::TICKS_PER_S;
+use crate::messages;
 use crate::set::{BedExit, DeviceAlerts, Grade, NightMeasure, Rules, WanderingRule, When};
-use schema::{Kind, Kinds, Severity, Zone, fixed};
+use schema::{Kind, Kinds, Severity, Text, Zone, fixed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -82,8 +84,7 @@ pub struct Judge {
     pub paging_age_us: i64,
     /// Who it is in a changed set: kinds, alert and how many before it have both.
     pub identity: (String, usize),
-    /// What it asks for, in words.
-    pub says: String,
+    pub says: Description,
 }
 
 impl Judge {
@@ -126,8 +127,8 @@ pub struct NightPlan {
     pub readings: u32,
     pub severity: Severity,
     pub level: u32,
-    /// What is measured, in words.
-    pub says: String,
+    /// The kind and the threshold as the rule has them.
+    written: (String, f64),
 }
 
 impl NightPlan {
@@ -135,11 +136,23 @@ impl NightPlan {
         if self.below { value <= self.threshold } else { value >= self.threshold }
     }
 
-    pub fn in_words(&self, value: i64) -> String {
+    /// What is measured.
+    pub fn says(&self) -> Text {
+        let reading = reading(&self.written.0, self.below, self.written.1);
         match self.measure {
-            NightMeasure::Longest => format!("{} min", value / (60 * SECOND_US)),
-            NightMeasure::Count => (value / 1_000_000).to_string(),
-            NightMeasure::Mean => format!("{}.{:02}", value / 1_000_000, value / 10_000 % 100),
+            NightMeasure::Mean => messages::night_mean(reading),
+            NightMeasure::Count => messages::night_count(reading),
+            NightMeasure::Longest => messages::night_longest(reading),
+        }
+    }
+
+    pub fn in_words(&self, value: i64) -> Text {
+        match self.measure {
+            NightMeasure::Longest => messages::span_in_minutes(value / (60 * SECOND_US)),
+            NightMeasure::Count => (value / 1_000_000).into(),
+            NightMeasure::Mean => {
+                format!("{}.{:02}", value / 1_000_000, value / 10_000 % 100).into()
+            }
         }
     }
 }
@@ -214,7 +227,7 @@ pub struct Words {
 impl Plan {
     pub fn new(rules: &Rules, kinds: &Kinds, zone: &Zone) -> Self {
         let mut judges = super::judge_plan::judges(rules, kinds);
-        let mut by_kind = vec![Vec::new(); Kind::CODES];
+        let mut by_kind = vec![Vec::new(); kinds.codes()];
         let mut presence = Vec::new();
         let mut seen: BTreeMap<String, usize> = BTreeMap::new();
         for (at, judge) in judges.iter_mut().enumerate() {
@@ -234,7 +247,7 @@ impl Plan {
             judges.any(|judge| judge.when == When::InBed)
         };
         let in_bed = by_kind.iter().map(asks_bed).collect();
-        let mut flapping = vec![None; Kind::CODES];
+        let mut flapping = vec![None; kinds.codes()];
         for rule in &rules.flapping {
             if let Some(kind) = kinds.find(&rule.kind) {
                 flapping[kind.index()] = Some(FlapPlan {
@@ -362,7 +375,7 @@ pub(super) fn micros(value: f64) -> i64 {
 }
 
 fn movement(rules: &Rules) -> Vec<bool> {
-    let mut movement = vec![false; Kind::CODES];
+    let mut movement = vec![false; Kind::BUILT_IN_CODES];
     for kind in rules.inactivity.iter().flat_map(|rule| &rule.kinds) {
         if let Ok(kind) = kind.parse::<Kind>() {
             movement[kind.index()] = true;
@@ -377,12 +390,6 @@ fn movement(rules: &Rules) -> Vec<bool> {
 
 fn nights(rules: &Rules, kinds: &Kinds) -> Vec<NightPlan> {
     let plan = |rule: &crate::set::NightRule| {
-        let what = match rule.measure {
-            NightMeasure::Mean => "the mean",
-            NightMeasure::Count => "the number",
-            NightMeasure::Longest => "the longest time",
-        };
-        let side = if rule.below { "at or under" } else { "at or over" };
         // The check has refused unknown kinds.
         Some(NightPlan {
             kind: kinds.find(&rule.kind)?,
@@ -399,7 +406,7 @@ fn nights(rules: &Rules, kinds: &Kinds) -> Vec<NightPlan> {
             readings: rule.readings,
             severity: rule.severity,
             level: rule.level,
-            says: format!("{what} of {} {side} {}", rule.kind, rule.threshold),
+            written: (rule.kind.clone(), rule.threshold),
         })
     };
     rules.nights.iter().filter_map(plan).collect()

@@ -7,7 +7,7 @@ use imbl::OrdMap;
 use schema::calendar::SetBack;
 use schema::event::REPLAY;
 use schema::fixed::MICROS;
-use schema::{EventRef, Kind, Paged, fixed, marks};
+use schema::{EventRef, Kind, Paged, Text, fixed, marks};
 use serde::{Deserialize, Serialize};
 
 /// Devices whose newest doubtful alarm is remembered.
@@ -46,15 +46,17 @@ pub struct Previous {
     /// The log time from which readings are compared; `None` until all nodes can do so.
     pub since_us: Option<i64>,
     /// By device slot.
+    #[serde(with = "schema::positional")]
     switches: Paged<Switches>,
     /// Time and value by device slot and kind, of events that ask for the comparison.
-    pub(super) values: OrdMap<(u32, u8), (i64, i64)>,
+    #[serde(with = "schema::positional")]
+    pub(super) values: OrdMap<(u32, u16), (i64, i64)>,
     /// Event id and reason by device slot. A rule may fire on an alarm long after it came.
-    doubts: OrdMap<u32, (String, String)>,
+    doubts: OrdMap<u32, (String, Text)>,
     /// By device slot and kind: what a total was before it dropped, until it rises again. `None` until all nodes
-    /// keep this. It is stored in the section `attribution`.
-    #[serde(skip)]
-    pub dropped_totals: Option<OrdMap<(u32, u8), i64>>,
+    /// keep this.
+    #[serde(default, with = "schema::added")]
+    pub dropped_totals: Option<OrdMap<(u32, u16), i64>>,
 }
 
 impl Previous {
@@ -169,7 +171,7 @@ impl Previous {
         }
     }
 
-    pub fn note_doubt(&mut self, device: u32, event_id: &str, reason: String) {
+    pub fn note_doubt(&mut self, device: u32, event_id: &str, reason: Text) {
         if self.doubts.len() >= DOUBTS_MAX && !self.doubts.contains_key(&device) {
             self.doubts = self.doubts.without_min().1;
         }
@@ -177,9 +179,9 @@ impl Previous {
     }
 
     /// Why one of these events of these devices is doubtful.
-    pub fn doubt(&self, devices: &[u32], evidence: &[String]) -> Option<&str> {
+    pub fn doubt(&self, devices: &[u32], evidence: &[String]) -> Option<&Text> {
         let mut doubts = devices.iter().filter_map(|device| self.doubts.get(device));
-        doubts.find(|(id, _)| evidence.contains(id)).map(|(_, reason)| reason.as_str())
+        doubts.find(|(id, _)| evidence.contains(id)).map(|(_, reason)| reason)
     }
 
     pub(super) fn set_back(&mut self, back: SetBack) {
@@ -193,11 +195,9 @@ impl Previous {
         if let Some(switches) = self.switches.get_mut(device as usize) {
             *switches = Switches::default();
         }
-        for kind in 0..=u8::MAX {
-            self.values.remove(&(device, kind));
-            if let Some(dropped) = &mut self.dropped_totals {
-                dropped.remove(&(device, kind));
-            }
+        super::erasure::remove_owner(&mut self.values, device);
+        if let Some(dropped) = &mut self.dropped_totals {
+            super::erasure::remove_owner(dropped, device);
         }
         self.doubts.remove(&device);
     }

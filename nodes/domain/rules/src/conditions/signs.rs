@@ -8,7 +8,7 @@ use super::set_back::{cap_ticks, change_each};
 use super::sight::Sight;
 use super::tick::{self, TICKS_PER_S};
 use imbl::OrdMap;
-use schema::{EventRef, Kind, Paged, marks};
+use schema::{EventRef, Paged, marks};
 use serde::{Deserialize, Serialize};
 
 /// Breathing comes every few seconds, and is written down no more often than this.
@@ -25,11 +25,11 @@ pub struct Signs {
     /// By device slot: the tick at which it last measured breathing; 0 for never.
     breaths: Paged<u32>,
     /// By device slot and kind: the named sensors of which only changes count.
-    sensors: OrdMap<(u32, u8), Vec<Sensor>>,
+    pub(super) sensors: OrdMap<(u32, u16), Vec<Sensor>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct Sensor {
+pub(super) struct Sensor {
     name: String,
     at_us: i64,
     value: i64,
@@ -64,7 +64,7 @@ impl Signs {
     /// change. `None` for every other event.
     pub(super) fn compare_sensor(
         &mut self,
-        key: (u32, u8),
+        key: (u32, u16),
         event: &EventRef<'_>,
         (at_us, value): (i64, i64),
     ) -> Option<Novelty> {
@@ -98,9 +98,7 @@ impl Signs {
 
     pub(super) fn erase(&mut self, device: u32) {
         self.forget_breath(device);
-        for kind in 0..Kind::CODES as u8 {
-            self.sensors.remove(&(device, kind));
-        }
+        super::erasure::remove_owner(&mut self.sensors, device);
     }
 }
 

@@ -9,6 +9,7 @@ use super::hours::{DAY_US, HOUR_US};
 use super::pauses::{self, Cause, Contact};
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
+use crate::messages;
 use imbl::OrdMap;
 use registers::Directory;
 use serde::{Deserialize, Serialize};
@@ -211,10 +212,7 @@ fn begin_outage(
         event_us: 0,
         evidence: Vec::new(),
         devices: Vec::new(),
-        reason: format!(
-            "{} of {all} homes of {group} fell silent together and cannot be monitored",
-            silent.len()
-        ),
+        reason: messages::homes_silent_together(silent.len(), all, group.to_string()),
     };
     let alert = Arc::clone(&conditions.plan.words.outage);
     out.push(Verdict { alert, spot: Spot::Group(group), what });

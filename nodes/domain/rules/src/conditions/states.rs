@@ -6,6 +6,7 @@ use super::hours::DAY_US;
 use super::plan::micros;
 use super::previous::Novelty;
 use super::sight::PlaceId;
+use crate::messages;
 use imbl::OrdMap;
 use registers::Directory;
 use schema::calendar::MINUTE_US;
@@ -42,13 +43,15 @@ pub struct DeviceStates {
     /// False until all nodes keep these.
     pub is_enabled: bool,
     /// By device slot: the hash of its newest message without an id, and when that first came.
+    #[serde(with = "schema::positional")]
     pub last_messages: Paged<(u64, i64)>,
     /// By device slot and kind: the self-test that its events are marked with.
-    tests: OrdMap<(u32, u8), SelfTest>,
+    tests: OrdMap<(u32, u16), SelfTest>,
     /// By device slot and kind: an alarm whose test flag may be cached, with the time at which it counts.
-    deferred: OrdMap<(u32, u8), Event>,
+    #[serde(with = "schema::positional")]
+    deferred: OrdMap<(u32, u16), Event>,
     /// By device slot and kind: the named sensors whose alarm is on.
-    sensors_on: OrdMap<(u32, u8), Vec<String>>,
+    sensors_on: OrdMap<(u32, u16), Vec<String>>,
     pub faults: DataFaults,
 }
 
@@ -69,7 +72,7 @@ impl DeviceStates {
     }
 
     /// Records the state of a named sensor. Returns how its event counts if another sensor is on.
-    fn switch_sensor(&mut self, key: (u32, u8), event: &EventRef<'_>) -> Option<Novelty> {
+    fn switch_sensor(&mut self, key: (u32, u16), event: &EventRef<'_>) -> Option<Novelty> {
         let sensor = event
             .attribute(marks::SENSOR)
             .filter(|_| event.has(marks::STATE) && !super::is_replay(event))?;
@@ -93,7 +96,7 @@ impl DeviceStates {
     /// Whether an event is the alarm of a self-test. A flag that may be cached explains one short alarm.
     fn is_testing(
         &mut self,
-        key: (u32, u8),
+        key: (u32, u16),
         event: &EventRef<'_>,
         Flagged { is_on, has_state, is_limited }: Flagged,
         now_us: i64,
@@ -133,7 +136,7 @@ impl DeviceStates {
 
     /// Whether a flagged alarm that is no cached state began less than five minutes ago. After as long a pause, it is
     /// another test.
-    fn is_within_test(&mut self, key: (u32, u8), event: &EventRef<'_>, now_us: i64) -> bool {
+    fn is_within_test(&mut self, key: (u32, u16), event: &EventRef<'_>, now_us: i64) -> bool {
         let until_us = self.tests.get(&key).map(|it| it.until_us);
         let Some(until_us) = until_us.filter(|us| now_us < us + SELF_TEST_MAX_US) else {
             let until_us = now_us + SELF_TEST_MAX_US;
@@ -170,12 +173,16 @@ impl DeviceStates {
         if let Some(message) = self.last_messages.get_mut(device as usize) {
             *message = (0, 0);
         }
-        for kind in 0..Kind::CODES as u8 {
-            self.tests.remove(&(device, kind));
-            self.deferred.remove(&(device, kind));
-            self.sensors_on.remove(&(device, kind));
-        }
+        super::erasure::remove_owner(&mut self.tests, device);
+        super::erasure::remove_owner(&mut self.deferred, device);
+        super::erasure::remove_owner(&mut self.sensors_on, device);
         self.faults.erase(device);
+    }
+
+    pub(super) fn forget_kind(&mut self, kind: Kind) {
+        super::erasure::remove_kind(&mut self.tests, kind);
+        super::erasure::remove_kind(&mut self.deferred, kind);
+        super::erasure::remove_kind(&mut self.sensors_on, kind);
     }
 }
 
@@ -261,8 +268,7 @@ pub fn novelty(
         && let Some(since_us) = firing_since_us(conditions, device, kind, is_alarm, registers)
     {
         if is_alarm && (at_us - since_us) / DAY_US > (before_us - since_us) / DAY_US {
-            let reason =
-                format!("its {kind} has been on for over a day, so it cannot report a new alarm");
+            let reason = messages::sensor_always_on(kind.to_string());
             report_fault(conditions, device, event.event_id, Some(reason));
         }
         return Novelty::NoChange;

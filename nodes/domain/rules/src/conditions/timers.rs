@@ -118,7 +118,7 @@ mod tests {
     fn any_timer() -> impl Strategy<Value = (i64, Timer)> {
         let timer = prop_oneof![
             (0..9_u32, 0..3_u16).prop_map(|(home, rule)| Timer::Watch(PlaceId::home(home), rule)),
-            (0..9_u32, 0..3_u8).prop_map(|(device, kind)| Timer::Flap(device, kind)),
+            (0..9_u32, 0..3_u16).prop_map(|(device, kind)| Timer::Flap(device, kind)),
             (0..9_u32, 0..3_u32).prop_map(|(home, left)| Timer::Bed(home, left)),
             (0..200_u32, 0..3_u8).prop_map(|(home, rule)| Timer::Night(home, rule)),
             (0..4_u32).prop_map(Timer::Missing),

@@ -14,7 +14,7 @@ use registers::{Assignments, Directory};
 use schema::event::REPLAY;
 use schema::table::{Cell, RowError, Table};
 use schema::{
-    EntityKind, EntitySlots as _, Event, EventRef, Kind, Kinds, Quality, Severity, SlotTable,
+    EntityKind, EntitySlots as _, Event, EventRef, Kind, Kinds, Severity, SlotTable,
     effective_time_us, fixed,
 };
 use schema::{Subject, Zone};
@@ -121,13 +121,13 @@ impl Trial {
     pub fn see(&mut self, event: &Event, received_us: i64) {
         self.wait_until(received_us);
         let Some(kind) = self.store.kinds().find(&event.kind) else { return };
-        let (at_us, quality) = effective_time_us(event.event_time_us, received_us);
+        let (at_us, _) = effective_time_us(event.event_time_us, received_us);
         let slot = self.store.slot(EntityKind::Device, &event.device_id);
         let (Some(slot), Some(value)) = (slot, fixed::to_micros(event.value)) else { return };
-        if quality == Quality::Backfill {
+        let borrowed = EventRef::from(event);
+        if super::is_too_old(&self.conditions, &borrowed, kind, received_us) {
             return;
         }
-        let borrowed = EventRef::from(event);
         let registers = Directory { rows: &self.rows, store: &self.store };
         let (kind, value) =
             match super::novelty(&mut self.conditions, slot as u32, kind, &borrowed, registers) {
@@ -208,7 +208,7 @@ impl Trial {
                         _ if can_wait => Opens::Task,
                         _ => Opens::Case,
                     };
-                    self.fire(key, open, opens, (severity, level), (evidence, reason));
+                    self.fire(key, open, opens, (severity, level), (evidence, reason.to_string()));
                 }
                 (What::Again { id, .. }, Some(at)) => self.add(at, &[id]),
                 (What::Again { id, rule, .. }, None) => {

@@ -2,7 +2,7 @@
 
 use super::sight::PlaceId;
 use registers::Directory;
-use schema::Severity;
+use schema::{Severity, Text};
 use std::sync::Arc;
 
 /// Where something was found.
@@ -52,7 +52,7 @@ pub enum What {
         evidence: Vec<String>,
         /// Slots of the devices whose word it rests on; none where it rests on silence.
         devices: Vec<u32>,
-        reason: String,
+        reason: Text,
     },
     /// One more event that the case rests on; the rule begins anew where there is no case any more.
     Again {
@@ -73,7 +73,7 @@ pub enum What {
     /// What came later shows that it was wrong.
     Wrong {
         event_us: i64,
-        reason: String,
+        reason: Text,
     },
 }
 

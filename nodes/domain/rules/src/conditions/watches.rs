@@ -9,6 +9,7 @@ use super::sight::{PlaceId, Sight};
 use super::tick;
 use super::verdict::{Spot, Verdict, What};
 use super::watch::{Judgement, Look, Phase, Watch};
+use crate::messages;
 use crate::set::When;
 use schema::Severity;
 use std::sync::Arc;
@@ -197,8 +198,11 @@ impl Conditions {
             Judgement::Over => What::Over,
             Judgement::Wrong => {
                 let time = self.plan.hours.timestamp(sight.at_us);
-                let reason =
-                    format!("event {} of {time} came late: it was not {}", sight.id, judge.says);
+                let reason = messages::event_came_late(
+                    sight.id,
+                    time,
+                    messages::rule_was_not_met(judge.says.text()),
+                );
                 What::Wrong { event_us: sight.at_us, reason }
             }
         };
@@ -310,10 +314,7 @@ impl Conditions {
             let is_over = watch.forget_device(judge, sight.device);
             self.keep_watch(key, watch, due_us);
             if is_over && !self.fires_otherwise(key.0, *rule, judge) {
-                let reason = format!(
-                    "the {} sensor flaps: a fault of its own",
-                    self.plan.kinds.name(sight.kind)
-                );
+                let reason = messages::sensor_flaps(self.plan.kinds.name(sight.kind));
                 let what = What::Wrong { event_us: sight.at_us, reason };
                 let spot = Spot::Place(key.0);
                 out.push(Verdict { alert: Arc::clone(&judge.alert), spot, what });
@@ -375,6 +376,6 @@ fn fire(judge: &Judge, (mut evidence, devices): (Vec<String>, Vec<u32>), event_u
         event_us,
         evidence,
         devices,
-        reason: judge.says.clone(),
+        reason: judge.says.text(),
     }
 }

@@ -10,6 +10,7 @@ use super::groups::Group;
 use super::kept::Timer;
 use super::verdict::{Spot, Verdict, What};
 use super::watch::Watch;
+use crate::messages;
 use registers::Directory;
 use schema::{CellRef, Key, Kind, RowSource as _, civil};
 use std::sync::{Arc, LazyLock};
@@ -120,7 +121,7 @@ impl Conditions {
                 let is_over = watch.forget_device(judge, slot);
                 self.keep_watch(key, watch, due_us);
                 if is_over && !self.fires_otherwise(key.0, *rule, judge) {
-                    let reason = format!("{} was taken away", registers.device(slot));
+                    let reason = messages::device_taken_away(registers.device(slot));
                     let what = What::Wrong { event_us: self.kept.now_us, reason };
                     let (alert, spot) = (Arc::clone(&judge.alert), Spot::Place(key.0));
                     self.unsaid.push(Verdict { alert, spot, what });
@@ -202,7 +203,7 @@ impl Conditions {
             event_us: 0,
             evidence: Vec::new(),
             devices: Vec::new(),
-            reason: format!("{device} was to be replaced by {ended}"),
+            reason: messages::device_worn_out(device, ended),
         };
         self.say_of_age(name, what);
     }

@@ -1,13 +1,15 @@
 //! A set's words of the device register, with the codes that are stored for them.
 
 use super::{DeviceClass, Rules};
+use crate::refusal_texts as texts;
+use schema::Text;
 use schema::dictionary::code_of;
 
 impl Rules {
     /// The set as it is to be pushed: one that says `烟感` says `smoke`, too. The word stays, since rows that came
     /// before their column had codes still hold it. What stands in the log is decided by as it is written: this is
     /// asked for before a set goes there, and by nobody behind it.
-    pub fn with_codes(mut self) -> Result<Self, String> {
+    pub fn with_codes(mut self) -> Result<Self, Text> {
         let mut coded: Vec<(&str, DeviceClass)> = Vec::new();
         for said in &self.devices {
             let Some(code) = code("kind", &said.class) else { continue };
@@ -20,10 +22,7 @@ impl Rules {
                 None => coded.push((&said.class, class)),
                 Some((_, other)) if *other == class => {}
                 Some((word, _)) => {
-                    return Err(format!(
-                        "devices: {word:?} and {:?} are both {code:?}: say what holds for class = {code:?}",
-                        said.class
-                    ));
+                    return Err(texts::rule_devices_same(word, &said.class, code));
                 }
             }
         }

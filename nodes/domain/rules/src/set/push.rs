@@ -4,9 +4,9 @@
 //! of its own, and the history can be read by people.
 
 use super::Rules;
-use crate::Monitor;
+use crate::{Monitor, refusal_texts as texts};
 use imbl::Vector;
-use schema::{At, Kinds, Refusal};
+use schema::{At, Kinds, Refusal, Text};
 use serde::{Deserialize, Serialize};
 
 /// Versions that are remembered.
@@ -65,12 +65,13 @@ impl RuleHistory {
 
 impl Rules {
     /// Reads TOML, or JSON where the text begins with a brace.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         if text.len() > TEXT_MAX {
             return Err(format!(
                 "a rule set has at most {TEXT_MAX} bytes, this one {}",
                 text.len()
-            ));
+            )
+            .into());
         }
         let rules: Self = if text.trim_start().starts_with('{') {
             serde_json::from_str(text).map_err(|error| error.to_string())?
@@ -103,16 +104,13 @@ impl Monitor {
 
     /// Puts a set into force.
     pub fn push(&mut self, at: At, push: RulePush, kinds: &Kinds) -> Result<(), Refusal> {
-        let rules = Rules::parse(&push.text).map_err(Refusal::Invalid)?;
-        rules.check_kinds(kinds).map_err(Refusal::Invalid)?;
+        let rules = Rules::parse(&push.text).map_err(Refusal::invalid)?;
+        rules.check_kinds(kinds).map_err(Refusal::invalid)?;
         // The built-in set is nobody's decision: the first one that is replaces it under any version.
         let is_first = self.history.versions.is_empty();
         if rules.version <= self.rules.version && !(is_first && rules.version >= 1) {
-            let said = format!(
-                "rules of version {} are in force, these are of version {}: give them a higher one",
-                self.rules.version, rules.version
-            );
-            return Err(Refusal::Precondition(said));
+            let said = texts::rules_version_not_higher(self.rules.version, rules.version);
+            return Err(Refusal::precondition(said));
         }
         self.history.add(RuleVersion {
             version: rules.version,

@@ -33,13 +33,13 @@ impl Claims {
     ) -> Result<Again, Refusal> {
         let id = &record.decision_id;
         let Some(month) = Month::parse(&record.month) else {
-            return Err(Refusal::Invalid(format!("decision {id} was about no month")));
+            return Err(Refusal::invalid(format!("decision {id} was about no month")));
         };
         let answer = assessor.assess_again(&record.policy_sha256, month, &record.inputs);
         let Some(answer) = answer else {
             let digest = &record.policy_sha256;
             let said = format!("decision {id} was made by a text that is not here: {digest:?}");
-            return Err(Refusal::NotFound(said));
+            return Err(Refusal::not_found(said));
         };
         let is_same = answer.text() == record.answer;
         Ok(Again { answer, is_same, months: self.differences(record, today, assessor) })

@@ -1,6 +1,8 @@
 //! Working days, with the days that the State Council takes from weekends and gives to holidays.
 
+use crate::messages;
 use policies::Date;
+use schema::Text;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -11,19 +13,6 @@ const NOTICE_CHARS_MAX: usize = 200;
 
 static SHIPPED: LazyLock<Calendar> =
     LazyLock::new(|| Calendar::parse(include_str!("holidays.toml")).unwrap_or_default());
-
-/// Why a file of days or deadlines is refused.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
-    #[error("{0}")]
-    Toml(String),
-    #[error("{0:?} is no day: write 2026-10-01")]
-    Day(String),
-    #[error("{day} stands in the list of {year}")]
-    Year { year: i32, day: Date },
-    #[error("{0}")]
-    Invalid(String),
-}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -45,43 +34,48 @@ struct YearText {
 
 impl YearText {
     /// A day of this year, with or without quotes.
-    fn day(&self, value: &Value) -> Result<Date, Fault> {
+    fn day(&self, value: &Value) -> Result<Date, Text> {
         let text = match value {
             Value::String(text) => text.clone(),
             Value::Datetime(day) => day.to_string(),
             other => other.type_str().to_owned(),
         };
-        let day = Date::parse(&text).ok_or_else(|| Fault::Day(text.chars().take(40).collect()))?;
+        let day = Date::parse(&text)
+            .ok_or_else(|| messages::holiday_day_invalid(format!("{text:.40}")))?;
         let year = self.year;
-        if day.month().year() == year { Ok(day) } else { Err(Fault::Year { year, day }) }
+        if day.month().year() == year {
+            Ok(day)
+        } else {
+            Err(messages::holiday_in_other_year(day, year))
+        }
     }
 
-    fn check(&self) -> Result<Year, Fault> {
-        let invalid = |why: &str| Fault::Invalid(format!("year {}: {why}", self.year));
+    fn check(&self) -> Result<Year, Text> {
+        let invalid = |why: Text| messages::holidays_invalid(self.year, why);
         if !(2000..2100).contains(&self.year) || self.off.is_empty() {
-            return Err(invalid("give a year from 2000 to 2099 with all of its holidays"));
+            return Err(invalid(messages::holidays_incomplete()));
         }
         if self.notice.chars().count() > NOTICE_CHARS_MAX {
-            return Err(invalid(&format!("the notice has over {NOTICE_CHARS_MAX} characters")));
+            return Err(invalid(messages::holiday_notice_too_long(NOTICE_CHARS_MAX)));
         }
         let mut year = Year { notice: self.notice.clone(), ..Year::default() };
         for range in &self.off {
             let [first, last] = range.as_slice() else {
-                return Err(invalid("write a holiday as [first day, last day]"));
+                return Err(invalid(messages::holiday_range_invalid()));
             };
             let (first, last) = (self.day(first)?, self.day(last)?);
             if last < first {
-                return Err(invalid(&format!("the holiday from {first} ends before it begins")));
+                return Err(invalid(messages::holiday_reversed(first)));
             }
             year.off.extend(first.days()..=last.days());
         }
         for value in &self.work {
             let day = self.day(value)?;
             if year.off.contains(&day.days()) {
-                return Err(invalid(&format!("{day} is both in off and in work")));
+                return Err(invalid(messages::holiday_is_working_day(day)));
             }
             if !is_weekend(day) {
-                return Err(invalid(&format!("{day} in work is no Saturday or Sunday")));
+                return Err(invalid(messages::working_day_not_weekend(day)));
             }
             year.work.insert(day.days());
         }
@@ -122,24 +116,19 @@ impl Calendar {
     }
 
     /// Reads a file of the form of `holidays.toml`.
-    pub fn parse(text: &str) -> Result<Self, Fault> {
+    pub fn parse(text: &str) -> Result<Self, Text> {
         if text.len() > FILE_BYTES_MAX {
-            return Err(Fault::Invalid(format!("holidays may take {FILE_BYTES_MAX} bytes")));
+            return Err(format!("holidays may take {FILE_BYTES_MAX} bytes").into());
         }
-        let file = toml::from_str::<File>(text).map_err(|error| {
-            let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-            let why: String =
-                error.message().chars().filter(|c| !c.is_control()).take(200).collect();
-            Fault::Toml(format!("line {}: {why}", before.split('\n').count()))
-        })?;
+        let file: File = schema::text::from_toml(text)?;
         let mut years = BTreeMap::new();
         for each in file.year {
             if years.insert(each.year, each.check()?).is_some() {
-                return Err(Fault::Invalid(format!("year {} is in the file twice", each.year)));
+                return Err(format!("year {} is in the file twice", each.year).into());
             }
         }
         if years.is_empty() {
-            return Err(Fault::Invalid("the file has no [[year]]".to_owned()));
+            return Err("the file has no [[year]]".into());
         }
         Ok(Self { years })
     }

@@ -3,10 +3,11 @@
 use crate::assessor::{Answer, Assessment, Outcome, Terms};
 use crate::claim::{Act, Claim, Effect, Rate, State};
 use crate::desk::{Decided, Desk};
+use crate::messages;
 use crate::room::Claims;
 use crate::step::{Grant, Said};
 use policies::{Month, Pays};
-use schema::Refusal;
+use schema::{Refusal, Text};
 
 /// Nobody met the needs so long ago: what is asked for is the first month by the policy's other rules.
 const ALWAYS_MONTHS: i32 = 1_800;
@@ -36,11 +37,11 @@ impl Claims {
             None => desk.rates(claim, first, asked),
         };
         let Some(begins) = rates.first().map(|rate| rate.from) else {
-            return Err(Refusal::Precondition(nothing_due(claim, asked, &assessment.answer)));
+            return Err(Refusal::precondition(nothing_due(claim, asked, &assessment.answer)));
         };
         if grant.until.is_some_and(|until| until < begins) {
-            let said = format!("the grant begins with {begins}: it cannot end before");
-            return Err(Refusal::Invalid(said));
+            let said = messages::before_grant(begins, "it cannot end before");
+            return Err(Refusal::invalid(said));
         }
         let fen = rates.last().map_or(0, |rate| rate.fen);
         let decided = Decided {
@@ -76,7 +77,7 @@ impl Claims {
     ) -> Result<(), Refusal> {
         let Case { first, asked, assessment } = self.case(claim, said, desk)?;
         if let Outcome::Partial(_) = &assessment.answer.outcome {
-            return Err(Refusal::Precondition(nothing_due(claim, asked, &assessment.answer)));
+            return Err(Refusal::precondition(nothing_due(claim, asked, &assessment.answer)));
         }
         let decided = Decided {
             said,
@@ -118,9 +119,9 @@ pub(crate) fn first_allowed(
     desk: &Desk<'_, '_>,
 ) -> Result<Month, Refusal> {
     if claim.state != State::Waiting {
-        let state = claim.word(desk.list);
-        let said = format!("application {} was decided already: it is {state}", claim.id);
-        return Err(Refusal::Precondition(said));
+        let state = messages::claim_state(claim.word(desk.list));
+        let said = messages::claim_decided(&claim.id, state);
+        return Err(Refusal::precondition(said));
     }
     let terms = desk.terms(&claim.policy)?;
     not_alone(&terms, &claim.written_by, said)?;
@@ -131,30 +132,21 @@ pub(crate) fn first_allowed(
 /// Where a policy wants two people, none of the first may be the second.
 pub(crate) fn not_alone(terms: &Terms, first: &[String], said: &Said) -> Result<(), Refusal> {
     if terms.two_people && first.contains(&said.by) {
-        let said = format!("{} wants two people: {} had a hand in it before", terms.name, said.by);
-        return Err(Refusal::Precondition(said));
+        let said = messages::second_person_required(&terms.name, &said.by);
+        return Err(Refusal::precondition(said));
     }
     Ok(())
 }
 
 /// Why there is nothing to grant, or nothing to refuse yet.
-pub(crate) fn nothing_due(claim: &Claim, month: Month, answer: &Answer) -> String {
-    let head = format!("application {}, {month}", claim.id);
+pub(crate) fn nothing_due(claim: &Claim, month: Month, answer: &Answer) -> Text {
     if let Outcome::Partial(missing) = &answer.outcome {
         let missing = missing.iter().map(|each| match each.ask.as_slice() {
-            [] => each.fact.clone(),
-            ask => format!("{} (ask {})", each.fact, ask.join(" or ")),
+            [] => Text::from(&each.fact),
+            ask => messages::ask_for_fact(&each.fact, ask.join(" or ")),
         });
-        let missing: Vec<String> = missing.collect();
-        return format!(
-            "{head}: it cannot be decided while facts are missing: {}",
-            missing.join(", ")
-        );
+        return messages::facts_missing(&claim.id, month, Text::join(missing, ", "));
     }
     let fails = answer.reasons.iter().filter(|reason| !reason.holds);
-    let fails: Vec<&str> = fails.map(|reason| reason.say.as_str()).collect();
-    let fails = fails.join(", ");
-    format!(
-        "{head}: the policy gives nothing ({fails}); who grants it all the same names an amount"
-    )
+    messages::not_eligible(&claim.id, month, Text::join(fails.map(|reason| &reason.say), ", "))
 }

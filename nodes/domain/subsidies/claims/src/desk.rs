@@ -4,6 +4,7 @@ use crate::assessor::{Assessment, Assessor, Beside, Question, Terms, Verdict};
 use crate::claim::{Claim, Effect, Rate};
 use crate::step::Said;
 use ledger::{BenefitRecord, Ledger};
+use policies::messages::no_policy_version;
 use policies::{Date, Month};
 use schema::table::Cell;
 use schema::{At, Changes, Refusal};
@@ -84,14 +85,13 @@ impl Desk<'_, '_> {
     }
 
     pub(crate) fn terms(&self, policy: &str) -> Result<Terms, Refusal> {
-        let unknown = || Refusal::NotFound(format!("no policy {policy:?}"));
+        let unknown = || Refusal::not_found(format!("no policy {policy:?}"));
         self.assessor.terms(policy).ok_or_else(unknown)
     }
 
     pub(crate) fn assess(&self, claim: &Claim, month: Month) -> Result<Assessment, Refusal> {
         self.assessor.assess(&self.question(claim, month)).ok_or_else(|| {
-            let said = format!("no version of policy {} governs {month}", claim.policy);
-            Refusal::Precondition(said)
+            Refusal::precondition(no_policy_version(format!("policy {}", claim.policy), month))
         })
     }
 

@@ -24,6 +24,7 @@ mod index;
 mod legacy;
 mod letter;
 mod merges;
+pub mod messages;
 mod objections;
 mod owed;
 mod paper;
@@ -37,13 +38,13 @@ pub use again::{Again, Difference};
 pub use assessor::{
     Answer, Assessment, Assessor, Beside, Datum, Missing, Outcome, Question, Reason, Terms, Verdict,
 };
-pub use calendar::{Calendar, Deadline, Fault};
+pub use calendar::{Calendar, Deadline};
 pub use casework::{
     CaseStep, Challenge, Document, Dossier, Dossiers, Note, Posted, Progress, Proposal, Signature,
     posting, with_grant,
 };
 pub use claim::{Act, Claim, Effect, Hold, Look, Objection, Rate, Rhythm, State};
-pub use deadlines::{Deadlines, Term};
+pub use deadlines::Term;
 pub use desk::Books;
 pub use legacy::{DrawnUp, Due, Lists, Part};
 pub use letter::{Letter, Office};

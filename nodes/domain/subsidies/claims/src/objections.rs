@@ -3,6 +3,7 @@
 use crate::claim::{Claim, Effect, Objection, State};
 use crate::decide::not_alone;
 use crate::desk::{Decided, Desk};
+use crate::messages;
 use crate::room::Claims;
 use crate::step::Said;
 use policies::Date;
@@ -12,15 +13,12 @@ impl Claim {
     /// Time to object begins with a delivery that is proved.
     pub(crate) fn deliver(&mut self, day: Date, desk: &Desk<'_, '_>) -> Result<(), Refusal> {
         let Some(decided) = self.decided else {
-            let said = format!("application {} has no decision to deliver", self.id);
-            return Err(Refusal::Precondition(said));
+            let said = messages::nothing_to_deliver(&self.id);
+            return Err(Refusal::precondition(said));
         };
         if !(decided..=desk.today).contains(&day) {
-            let said = format!(
-                "decision {} was made on {decided}: {day} is no day of its delivery",
-                self.decision
-            );
-            return Err(Refusal::Invalid(said));
+            let said = messages::delivery_day_invalid(&self.decision, decided, day);
+            return Err(Refusal::invalid(said));
         }
         self.delivered = Some(day);
         Ok(())
@@ -28,12 +26,12 @@ impl Claim {
 
     /// Also late ones are taken: whether they count is a person's decision.
     pub(crate) fn object(&mut self, said: &Said, desk: &Desk<'_, '_>) -> Result<(), Refusal> {
-        let refuse = |said| Err(Refusal::Precondition(said));
+        let refuse = |said| Err(Refusal::precondition(said));
         if self.decision.is_empty() {
-            return refuse(format!("application {} has no decision to object to", self.id));
+            return refuse(messages::nothing_to_object_to(&self.id));
         }
         if self.open_objection().is_some() {
-            return refuse(format!("application {} has an open objection already", self.id));
+            return refuse(messages::objection_exists(&self.id));
         }
         self.objections.push(Objection {
             decision: self.decision.clone(),
@@ -56,8 +54,8 @@ impl Claims {
         desk: &mut Desk<'_, '_>,
     ) -> Result<(), Refusal> {
         if claim.open_objection().is_none() {
-            let said = format!("application {} has no open objection", claim.id);
-            return Err(Refusal::Precondition(said));
+            let said = messages::no_open_objection(&claim.id);
+            return Err(Refusal::precondition(said));
         }
         not_alone(&desk.terms(&claim.policy)?, std::slice::from_ref(&claim.decided_by), said)?;
         if is_right && claim.state == State::Stopped {

@@ -96,13 +96,6 @@ impl Paper {
     }
 }
 
-/// Fen as people write them: `50元`, `12.40元`.
-pub(crate) fn yuan(fen: i64) -> String {
-    let (whole, rest) = (fen / 100, (fen % 100).abs());
-    let sign = if fen < 0 && whole == 0 { "-" } else { "" };
-    if rest == 0 { format!("{whole}元") } else { format!("{sign}{whole}.{rest:02}元") }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -117,11 +110,5 @@ mod tests {
         assert!(html.contains("<h1>a &amp; b</h1>") && html.contains("<td>&quot;1&quot;</td>"));
         assert_eq!(paper.text().lines().count(), 3, "no line is added by whoever writes a reason");
         assert!(!paper.text().contains('\u{202e}'));
-    }
-
-    #[test]
-    fn money_is_written_as_people_do() {
-        let written: Vec<String> = [5_000, 1_240, 5, -5, -1_205].map(yuan).into();
-        assert_eq!(written, ["50元", "12.40元", "0.05元", "-0.05元", "-12.05元"]);
     }
 }

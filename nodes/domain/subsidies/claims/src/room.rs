@@ -5,6 +5,7 @@ use crate::claim::{Claim, Rhythm, State};
 use crate::desk::{Books, Desk, Line};
 use crate::index::Index;
 use crate::legacy::Lists;
+use crate::messages;
 use crate::owed::{self, Bases};
 use crate::step::{Addition, Application, ClaimStep, Said};
 use crate::stored;
@@ -25,19 +26,19 @@ pub struct Claims {
     /// The cluster's, which is stored with its settings.
     #[serde(skip)]
     pub zone: Zone,
+    #[serde(with = "schema::positional")]
     index: Index,
     /// The newest month whose list was drawn up.
     #[serde(with = "stored::some_month")]
     pub(crate) drawn: Option<Month>,
-    /// Stored by itself: the form of the room stays.
-    #[serde(skip)]
-    pub(crate) lists: Lists,
-    #[serde(skip)]
+    #[serde(default, with = "schema::positional::added")]
+    pub lists: Lists,
+    #[serde(default, with = "schema::added")]
     pub bases: Bases,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub dossiers: crate::Dossiers,
-    /// When each resident was handed over from another district. It is stored with the handovers.
-    #[serde(skip)]
+    /// When each resident was handed over from another district.
+    #[serde(default, with = "schema::added")]
     pub arrivals: imbl::OrdMap<String, Vec<i64>>,
     /// A copy from the registers.
     #[serde(skip)]
@@ -148,7 +149,7 @@ impl Claims {
             return self.open(application, &mut desk);
         }
         let Some(found) = self.get(step.claim()) else {
-            return Err(Refusal::NotFound(format!("no application {:?}", step.claim())));
+            return Err(Refusal::not_found(messages::claim_not_found(step.claim())));
         };
         let mut claim = found.clone();
         desk.beside = self.beside(&claim, today.month(), &assessor.together());
@@ -213,41 +214,37 @@ impl Claims {
             ClaimStep::Died(_, day) => return claim.died(*day, desk),
             ClaimStep::Lives(_) => self.lives(claim, desk)?,
             ClaimStep::Recalculate(_) | ClaimStep::Applicant(..) | ClaimStep::GrantFrom(..) => {
-                return Err(Refusal::Precondition("not every node knows this step yet".to_owned()));
+                return Err(Refusal::precondition("not every node knows this step yet"));
             }
         }
         Ok(true)
     }
 
     fn open(&mut self, wanted: &Application, desk: &mut Desk<'_, '_>) -> Result<Claim, Refusal> {
-        let refuse = |said| Err(Refusal::Precondition(said));
+        let refuse = |said| Err(Refusal::precondition(said));
         if let Some(known) = self.get(&wanted.claim) {
             if known.resident == wanted.resident && known.policy == wanted.policy {
                 let new = wanted.facts.iter().find(|it| !known.facts.contains(it));
                 if let Some((name, value)) = new.filter(|_| self.is_dated()) {
-                    return refuse(format!(
-                        "application {} exists without {name}={value}: add the fact to it",
-                        known.id
-                    ));
+                    return refuse(messages::claim_lacks_fact(&known.id, name, value));
                 }
                 return Ok(known.clone());
             }
             let (of, policy) = (&known.resident, &known.policy);
-            return refuse(format!("application {:?} is of {of} for {policy}", wanted.claim));
+            return refuse(messages::claim_id_taken(&wanted.claim, of, policy));
         }
         let terms = desk.terms(&wanted.policy)?;
         if let Some(live) = owed::blocking(self, [&wanted.policy, &wanted.resident], desk) {
-            let whose =
-                if live.resident == wanted.resident { "" } else { " of the same household" };
-            let (id, state) = (&live.id, live.word(desk.list));
-            return refuse(format!(
-                "{}{whose} has application {id} for it, {state}",
-                live.resident
-            ));
+            let (id, state) = (&live.id, messages::claim_state(live.word(desk.list)));
+            return refuse(if live.resident == wanted.resident {
+                messages::claim_exists(&live.resident, id, state)
+            } else {
+                messages::household_has_claim(&live.resident, id, state)
+            });
         }
         if self.index.by_id.len() >= CLAIMS_MAX {
             let said = format!("{CLAIMS_MAX} applications are kept, and there are as many");
-            return Err(Refusal::Exhausted(said));
+            return Err(Refusal::exhausted(said));
         }
         let mut claim = Claim {
             id: wanted.claim.clone(),
@@ -305,7 +302,7 @@ fn add(claim: &mut Claim, said: &Said, told: &Addition) -> Result<(), Refusal> {
     }
     if claim.facts.len() > TOLD_MAX || claim.papers.len() > TOLD_MAX {
         let said = format!("application {} has {TOLD_MAX} facts and papers at most", claim.id);
-        return Err(Refusal::Exhausted(said));
+        return Err(Refusal::exhausted(said));
     }
     if !claim.written_by.contains(&said.by) {
         claim.written_by.push(said.by.clone());

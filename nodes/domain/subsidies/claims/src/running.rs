@@ -2,16 +2,17 @@
 
 use crate::claim::{Act, Claim, Effect, Hold, Look, Rate, State};
 use crate::desk::{Decided, Desk};
+use crate::messages;
 use crate::room::Claims;
 use crate::step::Said;
 use policies::{Date, Month};
-use schema::Refusal;
+use schema::{Refusal, Text};
 
 /// The longest time for which money is kept back. After it a person decides, or it is paid.
 const HOLD_MONTHS_MAX: i32 = 12;
 
-fn cannot<T>(said: String) -> Result<T, Refusal> {
-    Err(Refusal::Precondition(said))
+fn cannot<T>(said: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::precondition(said))
 }
 
 impl Claim {
@@ -40,8 +41,8 @@ impl Claim {
         match self.first_month() {
             Some(first) if self.state == State::Granted || is_open => Ok(first),
             _ => {
-                let state = self.word(desk.list);
-                cannot(format!("cannot {step} application {}: it is {state}", self.id))
+                let state = messages::claim_state(self.word(desk.list));
+                cannot(messages::claim_not_running(step, &self.id, state))
             }
         }
     }
@@ -59,12 +60,12 @@ impl Claim {
     ) -> Result<(), Refusal> {
         self.runs("hold", desk)?;
         if self.is_held(desk.list) {
-            return cannot(format!("application {} is held already: resume it first", self.id));
+            return cannot(messages::claim_held(&self.id));
         }
         let last = desk.list.plus(HOLD_MONTHS_MAX - 1);
         if !(desk.list..=last).contains(&until) {
-            let said = format!("a hold ends between {} and {last}, not in {until}", desk.list);
-            return Err(Refusal::Invalid(said));
+            let said = messages::hold_end_invalid(desk.list, last, until);
+            return Err(Refusal::invalid(said));
         }
         let decided = Decided::new(said, Effect::Hold, desk, self);
         desk.decide(self, Decided { from: Some(desk.list), until: Some(until), ..decided });
@@ -76,7 +77,7 @@ impl Claim {
         let list = desk.list;
         let is_on = |hold: &&mut Hold| hold.resumed.is_none() && hold.until >= list;
         let Some(hold) = self.holds.iter_mut().find(is_on) else {
-            return cannot(format!("application {} is not held", self.id));
+            return cannot(messages::claim_not_held(&self.id));
         };
         hold.resumed = Some(list);
         let decided = Decided::new(said, Effect::Resume, desk, self);
@@ -92,8 +93,8 @@ impl Claim {
     ) -> Result<(), Refusal> {
         let first = self.runs("stop", desk)?;
         if from < first {
-            let said = format!("the grant begins with {first}: it cannot be stopped from {from}");
-            return Err(Refusal::Invalid(said));
+            let said = messages::before_grant(first, format!("it cannot be stopped from {from}"));
+            return Err(Refusal::invalid(said));
         }
         let decided = Decided::new(said, Effect::Stop, desk, self);
         let decision = desk.decide(self, Decided { from: Some(from), ..decided });
@@ -112,8 +113,8 @@ impl Claim {
     ) -> Result<(), Refusal> {
         let first = self.runs("change", desk)?;
         if from < first {
-            let said = format!("the grant begins with {first}: nothing changes from {from}");
-            return Err(Refusal::Invalid(said));
+            let said = messages::before_grant(first, format!("nothing changes from {from}"));
+            return Err(Refusal::invalid(said));
         }
         let decided = Decided::new(said, Effect::Change, desk, self);
         let gives = decided.gives_fen();
@@ -187,12 +188,12 @@ impl Claim {
     ) -> Result<(), Refusal> {
         if self.open_objection().is_some() {
             let id = &self.id;
-            return cannot(format!("application {id} has an open objection: answer it first"));
+            return cannot(messages::objection_unanswered(id));
         }
         let open = over - self.recovered_fen;
         if fen > open {
             let id = &self.id;
-            return cannot(format!("{fen} fen cannot be recovered for {id}: {open} fen are open"));
+            return cannot(messages::recovery_too_large(fen, id, open));
         }
         let decided = Decided::new(said, Effect::Recover, desk, self);
         desk.decide(self, Decided { fen, ..decided });
@@ -218,7 +219,7 @@ impl Claims {
         desk: &mut Desk<'_, '_>,
     ) -> Result<(), Refusal> {
         if claim.standing(Effect::Stop).is_none() {
-            return cannot(format!("application {} has no stop that could be annulled", claim.id));
+            return cannot(messages::nothing_to_annul(&claim.id));
         }
         self.stands_alone(claim)?;
         let decided = Decided::new(said, Effect::Annul, desk, claim);
@@ -259,10 +260,9 @@ impl Claims {
                 && (other.state == State::Granted || is_later)
         };
         match self.of(&claim.resident).find(is_rival) {
-            Some(other) => cannot(format!(
-                "{} is paid by application {}, not by {}: change that one",
-                claim.resident, other.id, claim.id
-            )),
+            Some(other) => {
+                cannot(messages::paid_by_other_claim(&claim.resident, &other.id, &claim.id))
+            }
             None => Ok(()),
         }
     }

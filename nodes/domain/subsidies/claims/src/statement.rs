@@ -2,8 +2,9 @@
 
 use crate::claim::Rhythm;
 use crate::letter::{Office, award::amount};
-use crate::paper::{Paper, yuan};
+use crate::paper::Paper;
 use policies::Month;
+use schema::money::chinese_yuan;
 
 /// What somebody was paid for a month.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +36,7 @@ pub fn statement(household: &str, year: i32, members: &[Member], office: &Office
     paper.say(household);
     let sum = |paid: &[Paid]| paid.iter().map(|each| each.fen).sum::<i64>();
     let total: i64 = members.iter().map(|member| sum(&member.paid)).sum();
-    paper.say(format!("全家一共领了{}。", yuan(total)));
+    paper.say(format!("全家一共领了{}。", chinese_yuan(total)));
     for member in members {
         paper.heading(&member.name);
         if member.paid.is_empty() {
@@ -44,13 +45,17 @@ pub fn statement(household: &str, year: i32, members: &[Member], office: &Office
         for run in runs(&member.paid) {
             let [first, .., last] = run.as_slice() else {
                 let [one] = run.as_slice() else { continue };
-                paper.row(&[&one.policy, &format!("{}月", one.month.number()), &yuan(one.fen)]);
+                paper.row(&[
+                    &one.policy,
+                    &format!("{}月", one.month.number()),
+                    &chinese_yuan(one.fen),
+                ]);
                 continue;
             };
             let span = format!("{}月至{}月", first.month.number(), last.month.number());
-            let each = format!("每月{}", yuan(first.fen));
+            let each = format!("每月{}", chinese_yuan(first.fen));
             let all = run.iter().map(|each| each.fen).sum();
-            paper.row(&[&first.policy, &span, &each, &format!("共{}", yuan(all))]);
+            paper.row(&[&first.policy, &span, &each, &format!("共{}", chinese_yuan(all))]);
         }
         if !member.could.is_empty() {
             paper.say("还可以申请：");

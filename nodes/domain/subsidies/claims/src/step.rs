@@ -1,8 +1,9 @@
 //! Everything that happens to an application, as the log has it.
 
+use crate::messages;
 use crate::stored;
 use policies::{Date, Month};
-use schema::Refusal;
+use schema::{Refusal, Text};
 use serde::{Deserialize, Serialize};
 
 const ID_BYTES_MAX: usize = 128;
@@ -179,7 +180,7 @@ impl ClaimStep {
                 told(&open.facts, &open.papers)
             }
             Self::Add(_, more) if more.facts.is_empty() && more.papers.is_empty() => {
-                invalid("add needs a fact or a paper".to_owned())
+                invalid(messages::nothing_declared())
             }
             Self::Add(_, more) => told(&more.facts, &more.papers),
             Self::Grant(_, Grant { fen: Some(fen), .. })
@@ -201,7 +202,7 @@ impl Said {
             named(&self.by, step)?;
         }
         if needs_reason && self.reason.trim().is_empty() {
-            return invalid(format!("{step} needs a reason in plain words"));
+            return invalid(messages::claim_reason_required(step));
         }
         if self.reason.len() > REASON_BYTES_MAX {
             let long = self.reason.len();
@@ -213,8 +214,8 @@ impl Said {
     }
 }
 
-fn invalid<T>(said: String) -> Result<T, Refusal> {
-    Err(Refusal::Invalid(said))
+fn invalid<T>(said: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::invalid(said))
 }
 
 pub(crate) fn short(what: &str, text: &str) -> Result<(), Refusal> {
@@ -222,7 +223,7 @@ pub(crate) fn short(what: &str, text: &str) -> Result<(), Refusal> {
         return invalid(format!("{what} is empty"));
     }
     if text.len() > ID_BYTES_MAX {
-        return invalid(format!("{what} may have {ID_BYTES_MAX} bytes, it has {}", text.len()));
+        return invalid(schema::text::shared::text_too_long(what, ID_BYTES_MAX, text.len()));
     }
     Ok(())
 }
@@ -239,7 +240,7 @@ fn money(fen: i64, least: i64) -> Result<(), Refusal> {
     if (least..=FEN_MAX).contains(&fen) {
         return Ok(());
     }
-    invalid(format!("an amount is {least} to {FEN_MAX} fen, not {fen}"))
+    invalid(messages::claim_amount_invalid(least, FEN_MAX, fen))
 }
 
 fn told(facts: &[(String, String)], papers: &[String]) -> Result<(), Refusal> {

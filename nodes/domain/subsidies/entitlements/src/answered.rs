@@ -33,7 +33,7 @@ impl Entitlements {
     /// What somebody is given in a month by the text in force.
     pub fn answer(&self, asked: &Asked<'_>, records: Records<'_>) -> Result<Answered, Refusal> {
         let known = self.policies.get(asked.policy).ok_or_else(|| {
-            Refusal::NotFound(format!("no text of policy {:?} is in force", asked.policy))
+            Refusal::not_found(format!("no text of policy {:?} is in force", asked.policy))
         })?;
         let known = &known.known;
         let inputs = Gathered::of(self, known, *asked, records)?.inputs();
@@ -60,10 +60,11 @@ impl Entitlements {
             return answer_by(&placed.known.policy, (month, known_on), inputs);
         }
         let text = self.texts.text(digest);
-        let text = text.ok_or_else(|| Refusal::NotFound(format!("no text {digest:?} is known")))?;
+        let text =
+            text.ok_or_else(|| Refusal::not_found(format!("no text {digest:?} is known")))?;
         let policy = Policy::parse(text).map_err(|faults| {
             let said = faults.first().map_or_default(ToString::to_string);
-            Refusal::Invalid(format!("text {digest} cannot be read: {said}"))
+            Refusal::invalid(format!("text {digest} cannot be read: {said}"))
         })?;
         answer_by(&policy, (month, known_on), inputs)
     }

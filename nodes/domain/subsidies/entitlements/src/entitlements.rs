@@ -166,7 +166,7 @@ impl Entitlements {
         let others = self.policies.all.iter().map(|placed| &placed.known.policy);
         let others: Vec<&Policy> = others.filter(|other| other.id != policy.id).collect();
         let fits = policy.fits(&others);
-        fits.map_err(|fault| Refusal::Invalid(format!("the text does not fit the others: {fault}")))
+        fits.map_err(|fault| Refusal::invalid(format!("the text does not fit the others: {fault}")))
     }
 
     /// Puts a text into force, in place of the policy's older one.

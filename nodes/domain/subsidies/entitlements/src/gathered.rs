@@ -51,8 +51,9 @@ impl<'a> Gathered<'a> {
         records: Records<'a>,
     ) -> Result<Self, Refusal> {
         let (rows, Asked { resident: key, month, known_on: today, .. }) = (records.rows, asked);
-        let resident = row_of(rows, key)
-            .ok_or_else(|| Refusal::NotFound(format!("no resident {key:?} is registered")))?;
+        let resident = row_of(rows, key).ok_or_else(|| {
+            Refusal::not_found(schema::text::shared::resident_not_registered(key))
+        })?;
         let (zone, life) = (&entitlements.zone, known.policy.life);
         let dated = rows.past.is_kept.then_some(Dated { rows, zone, life, month, today });
         let moment = Moment::of(today, month);
@@ -139,7 +140,7 @@ impl<'a> Gathered<'a> {
             match self.known.policy.facts().read(fact, text) {
                 Ok(given @ Given::Value(_)) if !is_registered => Ok(Value::bare(given)),
                 Ok(_) => Ok(value),
-                Err(cause) => Err(Refusal::Invalid(format!("{}: {cause}", fact.name))),
+                Err(cause) => Err(Refusal::invalid(format!("{}: {cause}", fact.name))),
             }
         };
         self.facts(member.is_some()).map(value).collect()

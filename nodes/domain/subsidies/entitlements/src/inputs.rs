@@ -85,5 +85,5 @@ pub fn told(policy: &Policy, inputs: &[Input]) -> Result<Told, Refusal> {
 }
 
 fn unread(input: &Input, cause: &str) -> Refusal {
-    Refusal::Invalid(format!("{} {:?}: {cause}", input.name, input.value))
+    Refusal::invalid(format!("{} {:?}: {cause}", input.name, input.value))
 }

@@ -25,6 +25,7 @@ mod inputs;
 mod layout;
 mod marks;
 mod matches;
+mod messages;
 mod moment;
 mod person;
 mod policies_in_force;

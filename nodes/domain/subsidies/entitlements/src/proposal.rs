@@ -91,14 +91,11 @@ impl Groups {
 impl Proposal {
     pub fn new(entitlements: &Entitlements, text: &str) -> Result<Self, Refusal> {
         let policy = Policy::parse(text).map_err(|faults| {
-            crate::check::refused(
-                "the text cannot be read",
-                faults.iter().map(ToString::to_string).collect(),
-            )
+            let faults = crate::check::listed(faults.iter().map(policies::Fault::text).collect());
+            Refusal::invalid(crate::messages::policy_unreadable(faults))
         })?;
         let old = entitlements.policies.get(&policy.id).map(|placed| Arc::clone(&placed.known));
-        let new = Known::of("", text)
-            .ok_or_else(|| Refusal::Invalid("the text cannot be read".to_owned()))?;
+        let new = Known::of("", text).ok_or_else(|| Refusal::invalid("the text cannot be read"))?;
         let new = Arc::new(new);
         let both = old.iter().cloned().chain([Arc::clone(&new)]);
         let policies = Arc::new(PoliciesInForce::made_of((0..).zip(both).collect()));
@@ -115,7 +112,7 @@ impl Proposal {
     pub fn trial(&self, month: Month) -> Result<Trial<'_>, Refusal> {
         if self.new.policy.in_force(month, Date::LAST).is_none() {
             let id = &self.new.policy.id;
-            return Err(Refusal::Invalid(format!("no version of {id} governs {month}")));
+            return Err(Refusal::invalid(policies::messages::no_policy_version(id, month)));
         }
         let old = self.old.as_ref().map(|known| &known.policy);
         Ok(Trial::new(old, &self.new.policy, month))

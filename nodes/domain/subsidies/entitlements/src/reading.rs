@@ -51,10 +51,12 @@ impl Entitlements {
     ) -> Result<Vec<Due>, Refusal> {
         let moment = Moment::at(now_us, &self.zone);
         let Some(row) = row_of(records.rows, resident) else {
-            return Err(Refusal::NotFound(format!("no resident {resident:?} is registered")));
+            return Err(Refusal::not_found(schema::text::shared::resident_not_registered(
+                resident,
+            )));
         };
         if records.rows.is_restricted(resident) {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "{resident} is restricted, so no policy is matched"
             )));
         }
@@ -179,10 +181,10 @@ impl Entitlements {
     ) -> Result<Page, Refusal> {
         let slot = self.shown.view.policies.get(policy).map(|placed| placed.slot);
         let slot = slot.ok_or_else(|| match self.policies.get(policy) {
-            Some(_) => Refusal::Precondition(format!(
+            Some(_) => Refusal::precondition(format!(
                 "everybody is being matched with {policy:?}: ask again in a moment"
             )),
-            None => Refusal::NotFound(format!("no text of policy {policy:?} is in force")),
+            None => Refusal::not_found(format!("no text of policy {policy:?} is in force")),
         })?;
         let mut page = Page::default();
         for (at, row) in rows.after("resident", behind).enumerate() {

@@ -1,9 +1,10 @@
 //! The texts of policies: pushed by one person, approved by another, kept for as long as decisions name them.
 
 use crate::check::check;
+use crate::messages;
 use imbl::OrdMap;
 use schema::table::Cell;
-use schema::{At, Changes, Refusal, hex};
+use schema::{At, Changes, Refusal, Text, hex};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
@@ -51,7 +52,7 @@ pub struct PolicyText {
     /// It was in force: decisions may name it, so that the text stays.
     pub was_in_force: bool,
     /// What its author should know.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Text>,
 }
 
 /// Every text that somebody pushed.
@@ -115,12 +116,11 @@ impl PolicyTexts {
         if let Some(known) = before
             && matches!(known.state, TextState::Waiting | TextState::InForce)
         {
-            let state =
-                if known.state == TextState::Waiting { "waits already" } else { "is in force" };
-            return Err(Refusal::Precondition(format!(
-                "{} {digest}: this text {state}",
-                policy.id
-            )));
+            return Err(Refusal::precondition(if known.state == TextState::Waiting {
+                messages::policy_text_waiting(&policy.id, digest)
+            } else {
+                messages::policy_text_in_force(&policy.id, digest)
+            }));
         }
         let bytes: usize = self.texts.values().map(|text| text.len()).sum();
         if bytes + text.len() > TEXTS_BYTES_MAX || (before.is_none() && self.all.len() >= TEXTS_MAX)
@@ -129,14 +129,14 @@ impl PolicyTexts {
                 "{} texts of policies are kept: at most {TEXTS_MAX} with {TEXTS_BYTES_MAX} bytes",
                 self.all.len()
             );
-            return Err(Refusal::Exhausted(said));
+            return Err(Refusal::exhausted(said));
         }
         let is_known = |id: &&String| **id == policy.id || self.of(id).next().is_some();
         let unknown = policy.not_with().iter().filter(|id| !is_known(id));
-        warnings.extend(unknown.map(|id| format!("not_with: no policy {id:?} is known here")));
+        warnings.extend(unknown.map(messages::excluded_policy_unknown));
         let higher_of = policy.higher_of().map(str::to_owned);
         let unknown = higher_of.iter().filter(|id| !is_known(id));
-        warnings.extend(unknown.map(|id| format!("higher_of: no policy {id:?} is known here")));
+        warnings.extend(unknown.map(messages::compared_policy_unknown));
         let known = PolicyText {
             policy_id: policy.id.clone(),
             digest: digest.clone(),
@@ -166,18 +166,18 @@ impl PolicyTexts {
         check_actor(approver)?;
         let mut known = self.find(policy, digest)?;
         if known.state != TextState::Waiting {
-            let said = format!("{policy} {digest} does not wait: it is {}", known.state.as_str());
-            return Err(Refusal::Precondition(said));
+            let said = messages::policy_text_not_waiting(policy, digest, known.state.as_str());
+            return Err(Refusal::precondition(said));
         }
         if known.author.trim() == approver.trim() {
-            let said = format!("{approver} wrote the text: somebody else has to approve it");
-            return Err(Refusal::Precondition(said));
+            let said = messages::policy_approved_by_author(approver);
+            return Err(Refusal::precondition(said));
         }
         let current = self.current(policy).cloned();
         let slot = current.as_ref().map_or_else(|| self.free_slot(), |current| current.slot);
         if slot.is_none() {
             let said = format!("{IN_FORCE_MAX} policies are in force: withdraw one of them first");
-            return Err(Refusal::Exhausted(said));
+            return Err(Refusal::exhausted(said));
         }
         if let Some(mut current) = current {
             (current.state, current.slot) = (TextState::Replaced, None);
@@ -200,12 +200,12 @@ impl PolicyTexts {
         check_actor(actor)?;
         if reason.trim().is_empty() || reason.len() > REASON_BYTES_MAX {
             let said = format!("say why, in at most {REASON_BYTES_MAX} bytes");
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         let mut known = self.find(policy, digest)?;
         if matches!(known.state, TextState::Replaced | TextState::Withdrawn) {
-            let said = format!("{policy} {digest} is {} already", known.state.as_str());
-            return Err(Refusal::Precondition(said));
+            let said = messages::policy_text_retired(policy, digest, known.state.as_str());
+            return Err(Refusal::precondition(said));
         }
         if !known.was_in_force {
             self.texts.remove(digest);
@@ -216,7 +216,7 @@ impl PolicyTexts {
 
     fn find(&self, policy: &str, digest: &str) -> Result<PolicyText, Refusal> {
         let known = self.get(policy, digest).cloned();
-        known.ok_or_else(|| Refusal::NotFound(format!("policy {policy:?} has no text {digest:?}")))
+        known.ok_or_else(|| Refusal::not_found(format!("policy {policy:?} has no text {digest:?}")))
     }
 
     fn free_slot(&self) -> Option<u8> {
@@ -260,7 +260,7 @@ impl PolicyTexts {
 fn check_actor(actor: &str) -> Result<(), Refusal> {
     if actor.trim().is_empty() || actor.len() > ACTOR_BYTES_MAX {
         let said = format!("say who does it, in at most {ACTOR_BYTES_MAX} bytes");
-        return Err(Refusal::Invalid(said));
+        return Err(Refusal::invalid(said));
     }
     Ok(())
 }

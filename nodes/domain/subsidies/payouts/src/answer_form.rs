@@ -1,8 +1,11 @@
 //! How a bank's answer is read: a table whose columns and words a mapping names.
 
 use crate::check::NAME_BYTES_MAX;
-use crate::csv::{fen_of, yuan};
+use crate::csv::fen_of;
+use crate::messages;
 use crate::{BankLine, Word};
+use schema::Text;
+use schema::money::yuan;
 use serde::{Deserialize, Serialize};
 
 /// Lines among which the titles are looked for.
@@ -62,15 +65,6 @@ impl Default for AnswerForm {
     }
 }
 
-/// Why an answer is not read. Nothing of it is taken.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AnswerFault {
-    #[error("the first line has no column {0:?}")]
-    NoColumn(String),
-    #[error("line {line}: {cause}")]
-    Line { line: usize, cause: String },
-}
-
 /// The numbers in a cell such as `合计3笔 ¥1,250.00元`, without those that count something.
 fn numbers(cell: &str) -> impl Iterator<Item = &str> {
     let runs = cell.split_inclusive(|it: char| !it.is_ascii_digit() && !matches!(it, '.' | ','));
@@ -93,7 +87,7 @@ impl AnswerForm {
         &self,
         batch: &str,
         mut rows: impl Iterator<Item = (usize, Vec<String>)>,
-    ) -> Result<Vec<BankLine>, AnswerFault> {
+    ) -> Result<Vec<BankLine>, Text> {
         let mut top: Vec<_> = rows.by_ref().take(TOP_LINES).collect();
         let has =
             |cells: &[String], test: &dyn Fn(&str) -> bool| cells.iter().any(|it| test(it.trim()));
@@ -105,7 +99,7 @@ impl AnswerForm {
         let mut count = 0_usize;
         for (line, cells) in top.into_iter().chain(rows) {
             let is_payment = has(&cells, &|cell| cell.starts_with(&prefix));
-            let fault = |cause: String| AnswerFault::Line { line, cause };
+            let fault = |cause| messages::reply_line(line, cause);
             // Such as signatures below the totals. Another batch's line has an amount.
             let amount = cells.get(columns.amount).and_then(|it| self.fen(it));
             let is_footer =
@@ -135,9 +129,8 @@ impl AnswerForm {
         if let Some((line, _)) =
             stated().next().filter(|_| stated().all(|it| !sums.contains(&it.1)))
         {
-            let cause =
-                format!("the total is not the sum of the lines, which is {} yuan", yuan(sums[0]));
-            return Err(AnswerFault::Line { line, cause });
+            let cause = messages::reply_total_differs(yuan(sums[0]));
+            return Err(messages::reply_line(line, cause));
         }
         Ok(lines)
     }
@@ -155,10 +148,10 @@ impl AnswerForm {
         if self.in_fen { digits.parse().ok() } else { fen_of(&digits) }
     }
 
-    fn columns(&self, titles: &[String]) -> Result<Columns, AnswerFault> {
+    fn columns(&self, titles: &[String]) -> Result<Columns, Text> {
         let find = |title: &String| {
             let at = titles.iter().position(|each| each.trim() == title);
-            at.ok_or_else(|| AnswerFault::NoColumn(title.clone()))
+            at.ok_or_else(|| messages::bank_column_missing(title))
         };
         let reason = (!self.reason.is_empty()).then(|| find(&self.reason));
         let reason = reason.filter(|it| it.is_ok() || *self != Self::default()).transpose()?;
@@ -171,22 +164,22 @@ impl AnswerForm {
         batch: &str,
         columns: &Columns,
         cells: &[String],
-    ) -> Result<Option<BankLine>, String> {
+    ) -> Result<Option<BankLine>, Text> {
         let cell = |at: usize| cells.get(at).map_or("", |cell| cell.trim());
         let (reference, state) = (cell(columns.reference), cell(columns.state));
         let number = reference.strip_prefix(batch).and_then(|rest| rest.strip_prefix('-'));
         let number = number.filter(|number| number.bytes().all(|byte| byte.is_ascii_digit()));
         let line = number.and_then(|number| number.parse::<u32>().ok());
-        let line = line.ok_or_else(|| format!("{reference:?} is no line of batch {batch}"))?;
+        let line = line.ok_or_else(|| messages::reply_reference_unknown(reference, batch))?;
         let has = |words: &[String]| words.iter().any(|word| word == state);
         let word = match () {
             () if has(&self.waiting) => return Ok(None),
             () if has(&self.paid) => Word::Paid,
             () if has(&self.returned) => Word::Returned,
-            () => return Err(format!("the mapping has no state {state:?}")),
+            () => return Err(messages::reply_state_unknown(state)),
         };
         let amount = cell(columns.amount);
-        let fen = self.fen(amount).ok_or_else(|| format!("{amount:?} is no amount"))?;
+        let fen = self.fen(amount).ok_or_else(|| messages::reply_amount_invalid(amount))?;
         let mut code = columns.reason.map_or("", cell).to_owned();
         while code.len() > NAME_BYTES_MAX {
             code.pop();

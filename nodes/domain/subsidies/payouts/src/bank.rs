@@ -3,12 +3,13 @@
 use crate::accounts::Entry;
 use crate::batch::Line;
 use crate::form::reference;
+use crate::messages;
 use crate::payout::{Open, Place};
 use crate::payouts::{Payouts, Writer, is_past, not_now};
 use crate::rows::{Booking, PayoutRow, payout_row};
 use crate::{ANSWERS_MAX, Account, Answered, BankLine, BatchState, Done, Odd, Tally, Word, check};
 use imbl::Vector;
-use schema::Refusal;
+use schema::{Refusal, Text};
 use std::sync::Arc;
 
 /// What an answer changes in a batch's head, and where its money goes.
@@ -29,10 +30,10 @@ impl Payouts {
     ) -> Result<Done, Refusal> {
         if said.len() > ANSWERS_MAX {
             let said = format!("a step has up to {ANSWERS_MAX} lines of an answer");
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         if said.iter().any(|line| line.code.len() > check::NAME_BYTES_MAX) {
-            return Err(Refusal::Invalid("a bank's code has up to 128 bytes".to_owned()));
+            return Err(Refusal::invalid("a bank's code has up to 128 bytes"));
         }
         if self.kept.has_closed(id) {
             return self.answer_late(to, id, said);
@@ -42,13 +43,13 @@ impl Payouts {
         for each in said.iter().filter(|each| each.word != Word::Unknown) {
             let at = (each.line as usize).wrapping_sub(1);
             match lines.get(at).map(|line| (line.fen, line.word)) {
-                None => answered.odd(each, "the batch has no such line"),
+                None => answered.odd(each, messages::reply_line_unknown()),
                 Some((fen, _)) if fen != each.fen => {
-                    answered.odd(each, &format!("{} fen, and {fen} were sent", each.fen));
+                    answered.odd(each, messages::reply_amount_differs(each.fen, fen));
                 }
                 Some((_, word)) if word == each.word => answered.known += 1,
                 Some((_, word)) if word > each.word => {
-                    answered.odd(each, "it was returned before: an older answer, or a wrong one");
+                    answered.odd(each, messages::reply_line_returned_before());
                 }
                 Some(_) => {
                     let Some(line) = lines.get_mut(at) else { continue };
@@ -84,7 +85,7 @@ impl Payouts {
         let (payout, fen) = (&line.payout, line.fen);
         let name = reference(&heard.batch, at + 1);
         if line.word == Word::Unknown {
-            self.extension.placed.remove(payout);
+            self.placed.remove(payout);
         }
         let was_paid = line.word == Word::Paid;
         if word == Word::Paid {
@@ -133,7 +134,7 @@ impl Payouts {
 }
 
 impl Answered {
-    pub(crate) fn odd(&mut self, line: &BankLine, cause: &str) {
-        self.odd.push(Odd { line: line.line, cause: cause.to_owned() });
+    pub(crate) fn odd(&mut self, line: &BankLine, cause: Text) {
+        self.odd.push(Odd { line: line.line, cause });
     }
 }

@@ -36,6 +36,15 @@ pub enum Word {
     Returned,
 }
 
+/// The bytes that went to the bank.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SealedFile {
+    pub file: schema::StoredFile,
+    pub sha256: [u8; 32],
+    /// The text of its [`crate::Layout`].
+    pub layout: String,
+}
+
 /// What is kept of a batch for ever. Its lines stay until it is closed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Batch {

@@ -94,7 +94,7 @@ impl Canteen {
         check::name("a canteen's id", &meal.canteen)?;
         check::name("a resident's key", &meal.resident)?;
         if meal.price_fen > PRICE_MAX {
-            return Err(Refusal::Invalid(format!("a meal costs up to {PRICE_MAX} fen")));
+            return Err(Refusal::invalid(format!("a meal costs up to {PRICE_MAX} fen")));
         }
         let when = self.when(at, meal);
         let seat = Seat { resident: number_of(&meal.resident), time: self.time_of(when.minute) };
@@ -182,7 +182,7 @@ impl Canteen {
         if when.day < oldest {
             return Ok(());
         }
-        let exhausted = |what: &str| Err(Refusal::Exhausted(format!("there are too many {what}")));
+        let exhausted = |what: &str| Err(Refusal::exhausted(format!("there are too many {what}")));
         let Some(canteen) = self.names.number(&meal.canteen) else { return exhausted("canteens") };
         let day = self.days.entry(when.day).or_default();
         if day.len() >= DINERS_MAX {

@@ -1,6 +1,7 @@
 //! What of a step is refused before anything else is looked at.
 
-use schema::Refusal;
+use crate::messages;
+use schema::{Refusal, Text};
 
 /// Longest name of a person, a policy or a case, and longest code of the bank, in bytes.
 pub(crate) const NAME_BYTES_MAX: usize = 128;
@@ -13,8 +14,8 @@ pub(crate) const FEN_MAX: i64 = 1_000_000_000_000;
 /// What steps call the program itself. It decides nothing against anybody.
 pub(crate) const MACHINE: &str = "hearth";
 
-fn invalid(said: String) -> Refusal {
-    Refusal::Invalid(said)
+fn invalid(said: impl Into<Text>) -> Refusal {
+    Refusal::invalid(said)
 }
 
 pub(crate) fn name(what: &str, name: &str) -> Result<(), Refusal> {
@@ -29,14 +30,14 @@ pub(crate) fn name(what: &str, name: &str) -> Result<(), Refusal> {
 pub(crate) fn person(actor: &str) -> Result<(), Refusal> {
     name("the name of who does it", actor)?;
     if actor == MACHINE {
-        return Err(Refusal::Precondition("only a named person can do that".to_owned()));
+        return Err(Refusal::precondition("only a named person can do that"));
     }
     Ok(())
 }
 
 pub(crate) fn reason(reason: &str) -> Result<(), Refusal> {
     if reason.trim().is_empty() || reason.len() > REASON_BYTES_MAX {
-        return Err(invalid(format!("a reason has 1 to {REASON_BYTES_MAX} bytes")));
+        return Err(invalid(messages::payout_reason_invalid(REASON_BYTES_MAX)));
     }
     Ok(())
 }
@@ -52,9 +53,6 @@ pub(crate) fn batch_id(id: &str) -> Result<(), Refusal> {
     let is_fine = (1..=BATCH_ID_BYTES_MAX).contains(&id.len())
         && id.starts_with(|first: char| first.is_ascii_alphanumeric())
         && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-    let said = || {
-        let said = "a batch's id has 1 to 24 letters of a-z, A-Z, 0-9 and -, and begins with no -";
-        invalid(format!("{said}: {id:?}"))
-    };
+    let said = || invalid(messages::batch_id_invalid(id));
     is_fine.then_some(()).ok_or_else(said)
 }

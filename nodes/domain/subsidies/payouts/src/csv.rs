@@ -24,11 +24,6 @@ pub(crate) fn push_number(out: &mut String, mut number: u64, digits: usize) {
     out.push_str(std::str::from_utf8(&text[at..]).unwrap_or_default());
 }
 
-/// Fen as yuan with two places.
-pub(crate) fn yuan(fen: i64) -> String {
-    format!("{}.{:02}", fen / 100, fen % 100)
-}
-
 /// `50`, `50.5` or `50.00` yuan in fen.
 pub fn fen_of(yuan: &str) -> Option<i64> {
     let (whole, part) = yuan.split_once('.').unwrap_or((yuan, "0"));
@@ -61,9 +56,6 @@ mod tests {
         }
         for text in ["", "1.", ".5", "1.005", "-1", "+1", "1e2", "1,000", "92233720368547759"] {
             assert_eq!(fen_of(text), None, "{text}");
-        }
-        for (fen, text) in [(5_007, "50.07"), (1, "0.01"), (1_234_567_890_100, "12345678901.00")] {
-            assert_eq!(yuan(fen), text);
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::accounts::Entry;
 use crate::batch::Line;
-use crate::extension::Placed;
-use crate::payout::{Grant, Open, Payout, Place};
+use crate::messages;
+use crate::payout::{Grant, Open, Payout, Place, Placed};
 use crate::payouts::{Payouts, Writer, account_of, not_now};
 use crate::rows::{Booking, PayoutRow, payout_row};
 use crate::{Account, Batch, BatchState, Done, Due, LINES_MAX, Month, Word, check};
@@ -37,7 +37,7 @@ fn is_wrong(due: &Due) -> Option<Refusal> {
         .and_then(|()| check::name("a resident's key", &due.resident));
     let checked = named.and_then(|()| check::fen(due.fen));
     let is_long = due.claim.len() > check::NAME_BYTES_MAX;
-    let long = || Refusal::Invalid("the claim of a due has up to 128 bytes".to_owned());
+    let long = || Refusal::invalid("the claim of a due has up to 128 bytes");
     checked.err().or_else(|| is_long.then(long))
 }
 
@@ -90,7 +90,7 @@ impl Payouts {
     pub fn end_draft(&mut self, at: At, changes: &mut Changes) -> Result<Done, Refusal> {
         match self.kept.draft.take() {
             Some(draft) => self.end(&mut Writer { at, changes }, draft),
-            None => Err(Refusal::Precondition("no batch is being drafted".to_owned())),
+            None => Err(Refusal::precondition("no batch is being drafted")),
         }
     }
 
@@ -112,10 +112,10 @@ impl Payouts {
         while draft.lines.len() < LINES_MAX {
             let Some(due) = due.next() else { break };
             if let Some(line) = self.line_of(due, draft) {
-                if self.extension.is_active {
+                if self.is_upgraded {
                     let placed =
                         Placed { batch: Arc::clone(&batch), at: draft.lines.len(), fen: line.fen };
-                    self.extension.placed.insert(line.payout.clone(), placed);
+                    self.placed.insert(line.payout.clone(), placed);
                 }
                 draft.lines.push_back(line);
             }
@@ -127,10 +127,12 @@ impl Payouts {
         let count = lines.iter().filter(|line| line.fen > 0).count() as u32;
         if count == 0 {
             let said = match wrong.first() {
-                Some((due, cause)) => format!("nothing can be paid; {:?}: {cause}", due.resident),
-                None => format!("nothing is due in {month} that is not paid or on its way"),
+                Some((due, cause)) => {
+                    format!("nothing can be paid; {:?}: {cause}", due.resident).into()
+                }
+                None => messages::nothing_to_draft(month),
             };
-            return Err(Refusal::Precondition(said));
+            return Err(Refusal::precondition(said));
         }
         let batch = Batch {
             id: id.clone(),
@@ -161,8 +163,8 @@ impl Payouts {
         if batch.month == month && batch.drafted_by == actor {
             return Ok(Some(batch.clone()));
         }
-        let said = format!("batch {id} is of {} and {}", batch.month, batch.drafted_by);
-        Err(Refusal::Precondition(said))
+        let said = messages::batch_id_taken(id, batch.month, &batch.drafted_by);
+        Err(Refusal::precondition(said))
     }
 
     /// The oldest month of which something came back from the bank or is set aside.
@@ -216,7 +218,7 @@ impl Payouts {
     fn absorb(&mut self, payout: &Payout, place: Place) -> i64 {
         let others = self
             .open_in(&payout.grant, payout.month)
-            .filter(|it| self.extension.is_active && it.1.place == place);
+            .filter(|it| self.is_upgraded && it.1.place == place);
         let others: Vec<_> = others.map(|it| it.0.clone()).collect();
         others.iter().filter_map(|it| self.open.remove(it)).map(|it| it.kept).sum()
     }
@@ -235,7 +237,7 @@ impl Payouts {
         resident: &str,
         is_meant: impl Fn(&Payout, Month) -> bool,
     ) -> Vec<Placed> {
-        let own = self.extension.placed_of(resident);
+        let own = self.placed_of(resident);
         let own = own.filter(|(payout, it)| {
             self.unsealed_month(&it.batch).is_some_and(|month| is_meant(payout, month))
         });
@@ -278,9 +280,7 @@ impl Payouts {
         if left == 0 {
             self.put_back([&taken]);
         } else {
-            self.extension
-                .placed
-                .insert(taken.payout.clone(), Placed { fen: left, ..placed.clone() });
+            self.placed.insert(taken.payout.clone(), Placed { fen: left, ..placed.clone() });
         }
         self.uncommit(to, [&taken], &Booking { what: "withdraw", batch: id, actor, reason });
         // A draft under way is no batch yet, and counts its lines when it ends.
@@ -331,7 +331,7 @@ impl Payouts {
     /// Payouts that leave a batch are as they were before it.
     fn put_back<'a>(&mut self, lines: impl IntoIterator<Item = &'a Line>) {
         for line in lines.into_iter().filter(|line| line.fen > 0) {
-            self.extension.placed.remove(&line.payout);
+            self.placed.remove(&line.payout);
             match line.before {
                 Some((place, kept)) => {
                     let open = Open { place, attempt: line.attempt - 1, kept };
@@ -369,7 +369,7 @@ impl Payouts {
         if !batch.is_open() {
             return Err(not_now(batch, "changed"));
         }
-        if self.extension.is_active {
+        if self.is_upgraded {
             let grant = policy.map(|policy| self.grant(policy, resident)).transpose()?;
             let lines = self
                 .unsealed(resident, |it, _| grant.as_ref().is_none_or(|grant| it.grant == *grant));
@@ -410,7 +410,7 @@ impl Payouts {
             return Err(not_now(batch, "cancelled"));
         }
         let lines = self.lines.remove(id).unwrap_or_default();
-        self.extension.reviews.remove(id);
+        self.reviews.remove(id);
         self.put_back(&lines);
         self.uncommit(to, &lines, &Booking { what: "cancel", batch: id, actor, reason });
         self.change_batch(to, id, [actor, reason], |batch| batch.state = BatchState::Cancelled)

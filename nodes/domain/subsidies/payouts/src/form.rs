@@ -1,9 +1,10 @@
 //! The file that a bank gets: which columns, in which order, under which titles.
 
 use crate::BatchLine;
-use crate::csv::{push_number, yuan};
+use crate::csv::push_number;
 use schema::Refusal;
 use schema::identity::Identity;
+use schema::money::yuan;
 use serde::{Deserialize, Serialize};
 
 /// Columns of a file.
@@ -80,7 +81,7 @@ pub(crate) fn reference(batch: &str, line: usize) -> String {
 
 impl Form {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
-        let invalid = |said: &str| Err(Refusal::Invalid(said.to_owned()));
+        let invalid = |said: &str| Err(Refusal::invalid(said.to_owned()));
         if !matches!(self.separator, ',' | ';' | '|' | '\t') {
             return invalid("cells are separated by a comma, a semicolon, a bar or a tab");
         }

@@ -24,7 +24,7 @@ impl Payouts {
     pub(crate) fn grant(&self, policy: &str, resident: &str) -> Result<Grant, Refusal> {
         let number = self.policies.find(policy);
         let policy = number
-            .ok_or_else(|| Refusal::NotFound(format!("nothing was ever due under {policy:?}")))?;
+            .ok_or_else(|| Refusal::not_found(format!("nothing was ever due under {policy:?}")))?;
         Ok(Grant { resident: resident.into(), policy })
     }
 
@@ -33,7 +33,7 @@ impl Payouts {
         for grant in self.holds.clone().keys().filter(|it| *it.resident == *key) {
             self.holds.get_mut(grant).into_iter().for_each(|it| visit(&mut it.reason));
         }
-        self.extension.payees.visit_texts(key, visit);
+        self.payees.visit_texts(key, visit);
     }
 
     /// Whether the batches of a month pass somebody over.
@@ -79,10 +79,10 @@ impl Payouts {
         check::person(&held.actor)?;
         check::reason(&held.reason)?;
         if self.holds.len() >= HOLDS_MAX {
-            return Err(Refusal::Exhausted(format!("there are {HOLDS_MAX} holds already")));
+            return Err(Refusal::exhausted(format!("there are {HOLDS_MAX} holds already")));
         }
         let policy = self.policies.number(policy);
-        let policy = policy.ok_or_else(|| Refusal::Exhausted("too many policies".to_owned()))?;
+        let policy = policy.ok_or_else(|| Refusal::exhausted("too many policies"))?;
         let grant = Grant { resident: resident.into(), policy };
         for placed in self.unsealed(resident, |it, batch| it.grant == grant && batch <= held.until)
         {

@@ -1,10 +1,11 @@
 //! The layout of a bank's file, as an office writes it.
 
-use crate::csv::{push_row, yuan};
+use crate::csv::push_row;
 use crate::form::TITLE_BYTES_MAX;
 use crate::{Batch, BatchLine, COLUMNS_MAX, Column, Field, Form};
 use schema::Refusal;
 use schema::identity::Identity;
+use schema::money::yuan;
 use serde::Deserialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -65,9 +66,7 @@ impl Layout {
         let is_long = |it: &Total| matches!(it, Total::Text(text) if text.len() > TITLE_BYTES_MAX);
         let is_missing = self.totals_first && self.totals.is_empty();
         if is_missing || self.totals.len() > COLUMNS_MAX || self.totals.iter().any(is_long) {
-            return Err(Refusal::Invalid(
-                "the totals have 1 to 32 cells of up to 200 bytes".to_owned(),
-            ));
+            return Err(Refusal::invalid("the totals have 1 to 32 cells of up to 200 bytes"));
         }
         Form { separator: self.separator, header: self.header, columns: self.columns.clone() }
             .check()

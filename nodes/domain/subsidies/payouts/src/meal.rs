@@ -56,7 +56,7 @@ impl Default for CanteenRules {
 
 impl CanteenRules {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
-        let invalid = |said: &str| Err(Refusal::Invalid(said.to_owned()));
+        let invalid = |said: &str| Err(Refusal::invalid(said.to_owned()));
         if !(1..=TIMES_MAX).contains(&self.times.len()) || self.canteens.len() > CANTEENS_MAX {
             return invalid("a day has 1 to 8 meal times, a district up to 5,000 canteens");
         }

@@ -62,6 +62,12 @@ impl Month {
     }
 }
 
+impl From<Month> for schema::Text {
+    fn from(month: Month) -> Self {
+        month.to_string().into()
+    }
+}
+
 impl FromStr for Month {
     type Err = String;
 

@@ -76,7 +76,7 @@ pub(crate) struct Grant {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Payout {
+pub struct Payout {
     pub(crate) grant: Grant,
     pub(crate) month: Month,
     pub(crate) part: Part,
@@ -99,4 +99,13 @@ pub(crate) struct Open {
     pub(crate) attempt: u16,
     /// Fen that were set aside for it, in `returned` or `held`.
     pub(crate) kept: i64,
+}
+
+/// Where a line stands that the bank has not answered.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Placed {
+    pub(crate) batch: Arc<str>,
+    /// The position among the batch's lines, until it is sealed.
+    pub(crate) at: usize,
+    pub(crate) fen: i64,
 }

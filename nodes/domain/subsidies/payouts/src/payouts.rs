@@ -2,19 +2,19 @@
 
 use crate::accounts::{Accounts, Entry};
 use crate::batch::Line;
-use crate::extension::Placed;
 use crate::holds::Held;
+use crate::messages;
 use crate::names::Names;
 use crate::paid::Paid;
-use crate::payout::{Grant, Open, Payout, Place};
+use crate::payout::{Grant, Open, Payout, Place, Placed};
 use crate::returns::Kept;
 use crate::rows::{Booking, batch_row};
 use crate::{
-    Account, Batch, BatchLine, BatchState, Claim, Cover, Done, Due, Extension, Month, PaidMonths,
-    Part, PayoutStep, Word, check,
+    Account, Batch, BatchLine, BatchState, Claim, Cover, Done, Due, Month, PaidMonths, Part,
+    Payees, PayoutStep, SealedFile, Word, check,
 };
 use imbl::{OrdMap, Vector};
-use schema::{At, Changes, Refusal};
+use schema::{At, Changes, Refusal, StoredFile};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -22,22 +22,50 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Payouts {
     pub(crate) policies: Names,
+    #[serde(with = "schema::positional")]
     pub(crate) paid: Paid,
+    #[serde(with = "schema::positional")]
     pub(crate) open: OrdMap<Payout, Open>,
     pub(crate) batches: OrdMap<Arc<str>, Batch>,
     /// Of batches that are neither closed nor cancelled.
+    #[serde(with = "schema::positional")]
     pub(crate) lines: OrdMap<Arc<str>, Vector<Line>>,
     pub(crate) holds: OrdMap<Grant, Held>,
     pub(crate) accounts: Accounts,
     pub(crate) claims: OrdMap<Arc<str>, Claim>,
-    /// Stored by itself: the form of the room stays.
-    #[serde(skip)]
-    pub(crate) kept: Kept,
-    #[serde(skip)]
-    pub extension: Extension,
-    #[serde(skip)]
+    #[serde(default, with = "schema::positional::added")]
+    pub kept: Kept,
+    /// See [`Self::upgrade`].
+    #[serde(default, with = "schema::added")]
+    pub is_upgraded: bool,
+    /// Every line that the bank has not answered.
+    #[serde(default, with = "schema::positional::added")]
+    pub placed: OrdMap<Payout, Placed>,
+    #[serde(default, with = "schema::added")]
+    pub payees: Payees,
+    /// By batch: its lines as they were approved, and later as they were sealed.
+    #[serde(default, with = "schema::added")]
+    pub reviews: OrdMap<String, StoredFile>,
+    #[serde(default, with = "schema::added")]
+    pub sealed: OrdMap<String, SealedFile>,
+    /// Who last set the budget of a policy and year.
+    #[serde(default, with = "schema::added")]
+    pub funded_by: OrdMap<(String, u16), String>,
+    /// The ids of each resident's recoveries.
+    #[serde(default, with = "schema::added")]
+    pub recoveries: OrdMap<String, Vec<String>>,
+    /// Recoveries that a decision opened, with the id under which the same debt was also proposed by hand.
+    #[serde(default, with = "schema::added")]
+    pub decided: OrdMap<String, Option<String>>,
+    /// The fen that were written off, by recovery.
+    #[serde(default, with = "schema::added")]
+    pub written_off: OrdMap<String, i64>,
+    /// Recoveries that only one person has handled.
+    #[serde(default, with = "schema::added")]
+    pub handled_by: OrdMap<String, String>,
+    #[serde(default, with = "schema::added")]
     pub restore_hold: Option<crate::RestoreHold>,
-    #[serde(skip)]
+    #[serde(default, with = "schema::added")]
     pub waiting: crate::Waiting,
 }
 
@@ -67,8 +95,8 @@ impl Payouts {
         due: &mut dyn Iterator<Item = Due>,
         changes: &mut Changes,
     ) -> Result<Done, Refusal> {
-        if step.needs_extension() && !self.extension.is_active {
-            return Err(Refusal::Precondition("upgrade all nodes first".to_owned()));
+        if step.needs_upgrade() && !self.is_upgraded {
+            return Err(Refusal::precondition("upgrade all nodes first"));
         }
         let mut writer = Writer { at, changes };
         let to = &mut writer;
@@ -123,23 +151,23 @@ impl Payouts {
         }
     }
 
-    /// Starts the [`Extension`] from the batches and recoveries that exist.
-    pub fn extend(&mut self) {
-        let Self { extension, lines, kept, claims, paid, .. } = self;
-        if std::mem::replace(&mut extension.is_active, true) {
+    /// Switches to today's rules, and indexes the lines and recoveries that exist. A second call does nothing.
+    pub fn upgrade(&mut self) {
+        let Self { is_upgraded, placed, recoveries, lines, kept, claims, paid, .. } = self;
+        if std::mem::replace(is_upgraded, true) {
             return;
         }
         let draft = kept.draft.iter().map(|it| (Arc::from(it.id.as_str()), &it.lines));
         for (batch, lines) in lines.iter().map(|(id, lines)| (Arc::clone(id), lines)).chain(draft) {
             for (at, line) in lines.iter().enumerate().filter(|it| it.1.word == Word::Unknown) {
-                extension.placed.insert(
+                placed.insert(
                     line.payout.clone(),
                     Placed { batch: Arc::clone(&batch), at, fen: line.fen },
                 );
             }
         }
         for claim in claims.values() {
-            extension.recoveries.entry(claim.resident.clone()).or_default().push(claim.id.clone());
+            recoveries.entry(claim.resident.clone()).or_default().push(claim.id.clone());
             // It was booked and not deducted: now it lowers the month's line, or shows as an overpayment.
             if let (month, fen @ 1..) = claim.offset {
                 paid.add_offset(
@@ -149,6 +177,25 @@ impl Payouts {
                 );
             }
         }
+    }
+
+    /// The reviews and the sealed files of batches.
+    pub fn files(&self) -> impl Iterator<Item = &StoredFile> {
+        self.reviews.values().chain(self.sealed.values().map(|it| &it.file))
+    }
+
+    pub(crate) fn is_same_person(&self, one: &str, other: &str) -> bool {
+        one == other || self.is_upgraded && schema::same_person(one, other)
+    }
+
+    pub(crate) fn placed_of<'a>(
+        &'a self,
+        resident: &'a str,
+    ) -> impl Iterator<Item = (&'a Payout, &'a Placed)> {
+        let grant = Grant { resident: resident.into(), policy: 0 };
+        let from =
+            self.placed.range(Payout { grant, month: Month::default(), part: Part::Regular }..);
+        from.take_while(move |(payout, _)| *payout.grant.resident == *resident)
     }
 
     /// The months for which somebody was paid or has a line, in order.
@@ -169,9 +216,7 @@ impl Payouts {
                 cover.offset += if matches!(run.part, Part::Offset(_)) { run.fen } else { 0 };
             }
         }
-        for (payout, placed) in
-            self.extension.placed_of(resident).filter(|it| it.0.grant.policy == policy)
-        {
+        for (payout, placed) in self.placed_of(resident).filter(|it| it.0.grant.policy == policy) {
             let cover = entry(&mut all, payout.month);
             match self.unsealed_month(&placed.batch) {
                 Some(month) => {
@@ -273,7 +318,7 @@ impl Payouts {
     }
 
     pub fn known_batch(&self, id: &str) -> Result<&Batch, Refusal> {
-        self.batches.get(id).ok_or_else(|| Refusal::NotFound(format!("there is no batch {id:?}")))
+        self.batches.get(id).ok_or_else(|| Refusal::not_found(messages::batch_not_found(id)))
     }
 
     /// Changes a batch's head and writes its row.
@@ -285,7 +330,7 @@ impl Payouts {
         change: impl FnOnce(&mut Batch),
     ) -> Result<Done, Refusal> {
         let Some(batch) = self.batches.get_mut(id) else {
-            return Err(Refusal::NotFound(format!("there is no batch {id:?}")));
+            return Err(Refusal::not_found(messages::batch_not_found(id)));
         };
         change(batch);
         batch.rows += 1;
@@ -313,7 +358,7 @@ impl Payouts {
         check::person(actor)?;
         check::reason(reason)?;
         if !(0..=check::FEN_MAX).contains(&to_fen) {
-            return Err(Refusal::Invalid(format!("a budget is 0 to {} fen", check::FEN_MAX)));
+            return Err(Refusal::invalid(format!("a budget is 0 to {} fen", check::FEN_MAX)));
         }
         let number = self.policies.find(policy);
         let granted =
@@ -322,25 +367,22 @@ impl Payouts {
             return Ok(Done::Settled);
         }
         if granted != from_fen {
-            let said =
-                format!("the budget of {policy} for {year} is {granted} fen, not {from_fen}");
-            return Err(Refusal::Precondition(said));
+            let said = messages::budget_changed(policy, year, granted, from_fen);
+            return Err(Refusal::precondition(said));
         }
         let mut policies = self.policies.clone();
         let Some(policy) = policies.number(policy) else {
-            return Err(Refusal::Exhausted("there are too many policies".to_owned()));
+            return Err(Refusal::exhausted("there are too many policies"));
         };
         let mut entry = Entry::default();
         let budget = Account::Budget { policy, year };
         entry.moves(&Account::Granted { policy, year }, &budget, to_fen - granted);
         if let Some((_, missing)) = self.accounts.short_of(&entry) {
-            let said = format!("{missing} fen of what would be taken away are spent already");
-            return Err(Refusal::Precondition(said));
+            let said = messages::budget_spent(missing);
+            return Err(Refusal::precondition(said));
         }
-        if self.extension.is_active {
-            self.extension
-                .funded_by
-                .insert((policies.name(policy).to_owned(), year), actor.to_owned());
+        if self.is_upgraded {
+            self.funded_by.insert((policies.name(policy).to_owned(), year), actor.to_owned());
         }
         self.policies = policies;
         self.book(to, entry, &Booking { what: "budget", batch: "", actor, reason });
@@ -354,7 +396,7 @@ impl Payouts {
             let (policy, resident) =
                 (self.policies.name(payout.grant.policy), &*payout.grant.resident);
             let (payee, month, part) =
-                (self.extension.payees.of(resident, policy), payout.month, payout.part);
+                (self.payees.of(resident, policy), payout.month, payout.part);
             BatchLine {
                 number,
                 policy,
@@ -378,8 +420,8 @@ pub(crate) struct Writer<'a> {
 
 /// A step that comes too early or too late for its batch.
 pub(crate) fn not_now(batch: &Batch, wanted: &str) -> Refusal {
-    let (id, state) = (&batch.id, batch.state.as_str());
-    Refusal::Precondition(format!("batch {id} is {state}: it cannot be {wanted}"))
+    let (id, state) = (&batch.id, messages::batch_state(batch.state.as_str()));
+    Refusal::precondition(messages::batch_step_out_of_turn(id, state, wanted))
 }
 
 /// The step was taken before: the batch is in the state that it leads to, or in a later one.

@@ -22,7 +22,7 @@ struct Told<'a> {
 }
 
 fn precondition(said: String) -> Refusal {
-    Refusal::Precondition(said)
+    Refusal::precondition(said)
 }
 
 fn no_objection(is_open: bool) -> Result<(), Refusal> {
@@ -75,9 +75,9 @@ impl Payouts {
         self.open.keys().map(|payout| (&*payout.grant.resident, payout.month))
     }
 
-    /// Somebody's recoveries, once the extension is active.
+    /// Somebody's recoveries, after the upgrade.
     pub fn claims_of(&self, resident: &str) -> impl Iterator<Item = &Claim> {
-        let ids = self.extension.recoveries.get(resident).into_iter().flatten();
+        let ids = self.recoveries.get(resident).into_iter().flatten();
         ids.filter_map(|id| self.claims.get(id.as_str()))
     }
 
@@ -113,7 +113,7 @@ impl Payouts {
                 alias = alias.or((other.fen == fen).then_some(other.id));
             }
         }
-        self.extension.decided.insert(id.to_owned(), alias);
+        self.decided.insert(id.to_owned(), alias);
         self.add_claim(
             to,
             id,
@@ -134,7 +134,7 @@ impl Payouts {
         let is_booked = |it: &Claim| matches!(it.state, ClaimState::TakenUp | ClaimState::Settled);
         let Some(mut claim) = self.claim(id).ok().filter(is_booked) else { return 0 };
         let open = fen.clamp(0, claim.left);
-        let forgiven = self.extension.written_off.get_mut(&claim.id).map_or(0, |all| {
+        let forgiven = self.written_off.get_mut(&claim.id).map_or(0, |all| {
             let part = (fen - open).clamp(0, *all);
             *all -= part;
             part
@@ -156,16 +156,16 @@ impl Payouts {
 
     /// A recovery by either of its ids.
     pub fn claim(&self, id: &str) -> Result<Claim, Refusal> {
-        let alias = || self.extension.decided.iter().find(|it| it.1.as_deref() == Some(id));
+        let alias = || self.decided.iter().find(|it| it.1.as_deref() == Some(id));
         let own = self.claims.get(id);
         let live = own.filter(|it| it.state != ClaimState::Dropped);
         let claim = live.or_else(|| self.claims.get(alias()?.0.as_str())).or(own).cloned();
-        claim.ok_or_else(|| Refusal::NotFound(format!("there is no recovery {id:?}")))
+        claim.ok_or_else(|| Refusal::not_found(format!("there is no recovery {id:?}")))
     }
 
     fn keep(&mut self, to: &mut Writer<'_>, mut claim: Claim, told: &Told<'_>) -> Done {
         if told.actor != check::MACHINE && !self.is_alone(&claim, told.actor) {
-            self.extension.handled_by.remove(&claim.id);
+            self.handled_by.remove(&claim.id);
         }
         claim.rows += 1;
         let row = claim_row(to.at, &claim, self.policies.name(claim.policy), told);
@@ -195,13 +195,13 @@ impl Payouts {
             return Err(precondition(format!("claim {id} is another one")));
         }
         if self.claims.len() >= CLAIMS_MAX {
-            return Err(Refusal::Exhausted(format!("there are {CLAIMS_MAX} claims already")));
+            return Err(Refusal::exhausted(format!("there are {CLAIMS_MAX} claims already")));
         }
         let free = self.unclaimed(&Grant { resident: resident.into(), policy }, from, last);
         // Who enters a decision's debt by hand gets that debt, and no second one.
         for claim in self.overlapping(policy, resident, [from, last]) {
             if fen.map_or(free < 1, |fen| fen == claim.fen)
-                && let Some(alias @ None) = self.extension.decided.get_mut(&claim.id)
+                && let Some(alias @ None) = self.decided.get_mut(&claim.id)
             {
                 *alias = Some(id.to_owned());
                 return Ok(Done::Claim(Box::new(claim)));
@@ -224,9 +224,9 @@ impl Payouts {
         ([from, last], fen): ([Month; 2], i64),
         told: &Told<'_>,
     ) -> Done {
-        if self.extension.is_active {
-            self.extension.recoveries.entry(resident.to_owned()).or_default().push(id.to_owned());
-            self.extension.handled_by.insert(id.to_owned(), told.actor.to_owned());
+        if self.is_upgraded {
+            self.recoveries.entry(resident.to_owned()).or_default().push(id.to_owned());
+            self.handled_by.insert(id.to_owned(), told.actor.to_owned());
         }
         let claim = Claim {
             id: id.to_owned(),
@@ -276,7 +276,7 @@ impl Payouts {
         if claim.state == ClaimState::TakenUp && claim.monthly_cap == monthly_cap {
             return Ok(Done::Claim(Box::new(claim)));
         }
-        if claim.state == ClaimState::TakenUp && self.extension.decided.contains_key(&claim.id) {
+        if claim.state == ClaimState::TakenUp && self.decided.contains_key(&claim.id) {
             claim.monthly_cap = monthly_cap;
             return Ok(self.keep(
                 to,
@@ -296,7 +296,7 @@ impl Payouts {
     }
 
     fn is_alone(&self, claim: &Claim, actor: &str) -> bool {
-        self.extension.handled_by.get(&claim.id).is_some_and(|it| same_person(it, actor))
+        self.handled_by.get(&claim.id).is_some_and(|it| same_person(it, actor))
     }
 
     /// Counts `fen` of what is owed as paid, in the order given. The caller then lowers the unsealed lines.
@@ -363,7 +363,7 @@ impl Payouts {
                     let said = format!("{taken} fen of at most {cap} were taken off in {month}");
                     return Err(precondition(said));
                 }
-                if self.extension.is_active {
+                if self.is_upgraded {
                     self.offset(fen, due)?;
                 }
                 claim.offset = (month, taken + fen);
@@ -409,9 +409,7 @@ impl Payouts {
         let left = std::mem::take(&mut claim.left);
         claim.state = end;
         if is_write_off {
-            self.extension
-                .written_off
-                .extend(self.extension.is_active.then(|| (claim.id.clone(), left)));
+            self.written_off.extend(self.is_upgraded.then(|| (claim.id.clone(), left)));
             let owed = Account::Recoverable { resident: Arc::from(claim.resident.as_str()) };
             self.move_claimed(to, [&owed, &Account::WrittenOff], left, ["write off", actor, id]);
         }

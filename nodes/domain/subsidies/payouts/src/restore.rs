@@ -1,9 +1,10 @@
 //! After a restore, nothing is paid until a person has said which of the undone batches the bank has.
 
+use crate::messages;
 use crate::payouts::{Payouts, Writer};
 use crate::{Batch, Done, Due, PayoutStep, SealedFile, check};
 use imbl::Vector;
-use schema::{Refusal, StoredFile};
+use schema::{Refusal, StoredFile, Text};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -72,8 +73,8 @@ impl RestoreHold {
             self.0.push_back(Arc::new(Undone::Seal(UndoneBatch {
                 head: head.clone(),
                 lines: lines.collect(),
-                file: later.extension.sealed.get(id).cloned(),
-                review: later.extension.reviews.get(id).cloned(),
+                file: later.sealed.get(id).cloned(),
+                review: later.reviews.get(id).cloned(),
             })));
         }
     }
@@ -105,16 +106,16 @@ impl RestoreHold {
     }
 
     /// Why payouts wait, and what ends that.
-    pub fn explain(&self) -> String {
+    pub fn explain(&self) -> Text {
         let ids = self.batches().map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
         let undone = if ids.is_empty() {
             String::new()
         } else {
             format!(" with --at-bank or --not-at-bank for each of {ids}")
         };
-        format!(
-            "payouts wait since a restore: ask the bank which batches it has, then run `hearth payout confirm-restore`{undone}"
-        )
+        messages::payouts_held(format!(
+            "ask the bank which batches it has, then run `hearth payout confirm-restore`{undone}"
+        ))
     }
 
     /// Refuses the steps that lead money to the bank.
@@ -125,9 +126,9 @@ impl RestoreHold {
             | PayoutStep::ApproveReviewed { .. }
             | PayoutStep::Seal { .. }
             | PayoutStep::SealFile { .. }
-            | PayoutStep::Send { .. } => Err(Refusal::Precondition(self.explain())),
+            | PayoutStep::Send { .. } => Err(Refusal::precondition(self.explain())),
             _ if step.sealed_batch().is_some_and(|it| self.has(it)) => {
-                Err(Refusal::Precondition(self.explain()))
+                Err(Refusal::precondition(self.explain()))
             }
             _ => Ok(()),
         }
@@ -141,7 +142,7 @@ impl RestoreHold {
         let RestoreConfirmation { at_bank, not_at_bank, actor, reason } = answers;
         check::person(actor)?;
         check::reason(reason)?;
-        let refuse = |why: String| Err(Refusal::Precondition(why));
+        let refuse = |why: String| Err(Refusal::precondition(why));
         let is_sealed = |id: &str| self.has(id) || payouts.batch(id).is_some_and(Batch::is_sealed);
         if let Some(id) = at_bank.iter().find(|it| !is_sealed(it)) {
             return refuse(format!(
@@ -176,7 +177,7 @@ pub(crate) fn confirm(
     to: &mut Writer<'_>,
     answers: &RestoreConfirmation,
 ) -> Result<Done, Refusal> {
-    let none = || Refusal::Precondition("no restore waits for a confirmation".to_owned());
+    let none = || Refusal::precondition("no restore waits for a confirmation");
     let hold = payouts.restore_hold.clone().ok_or_else(none)?;
     hold.check_answers(payouts, answers)?;
     // On a copy first, since a refused step changes nothing.
@@ -229,13 +230,13 @@ fn reinstate(
         }
     }
     if !payouts.redraft(to, head, lines) {
-        return Err(Refusal::Precondition(format!(
+        return Err(Refusal::precondition(format!(
             "the archive lacks a part of the history of batch {id}: confirm with --not-at-bank {id}; {REPEAT_BY_HAND}"
         )));
     }
     payouts.approve(to, id, &head.approved_by, REASON)?;
     payouts.fix_lines(to, [id, actor], head.sha256, head.form.clone())?;
-    payouts.extension.sealed.extend(file.clone().map(|it| (id.to_owned(), it)));
-    payouts.extension.reviews.extend(review.clone().map(|it| (id.to_owned(), it)));
+    payouts.sealed.extend(file.clone().map(|it| (id.to_owned(), it)));
+    payouts.reviews.extend(review.clone().map(|it| (id.to_owned(), it)));
     payouts.send(to, id, actor).map(drop)
 }

@@ -7,6 +7,7 @@ use crate::accounts::Entry;
 use crate::batch::Line;
 use crate::draft::Draft;
 use crate::form::reference;
+use crate::messages;
 use crate::payout::{Grant, Open, Payout, Place};
 use crate::payouts::{Payouts, Writer};
 use crate::rows::{Booking, PayoutRow, payout_row};
@@ -76,15 +77,6 @@ impl Kept {
 }
 
 impl Payouts {
-    pub fn kept(&self) -> &Kept {
-        &self.kept
-    }
-
-    #[must_use]
-    pub fn with_kept(self, kept: Kept) -> Self {
-        Self { kept, ..self }
-    }
-
     /// From now on it is known of closed batches whom their lines paid.
     pub fn keep_closed(&mut self) {
         self.kept.keeps_closed = true;
@@ -98,17 +90,17 @@ impl Payouts {
         said: &[BankLine],
     ) -> Result<Done, Refusal> {
         let Some(mut closed) = self.kept.closed.get(id).cloned() else {
-            return Err(Refusal::NotFound(format!("batch {id:?} is not kept any more")));
+            return Err(Refusal::not_found(format!("batch {id:?} is not kept any more")));
         };
         let (mut answered, mut news) = (Answered::default(), Vec::new());
         for each in said.iter().filter(|each| each.word != Word::Unknown) {
             let at = (each.line as usize).wrapping_sub(1);
             match closed.lines.get(at).map(|line| (*line, line.word)) {
-                None => answered.odd(each, "the batch has no such line"),
+                None => answered.odd(each, messages::reply_line_unknown()),
                 Some((_, word)) if word == each.word => answered.known += 1,
                 Some((line, Word::Paid)) => news.push((each, at, line)),
                 Some(_) => {
-                    answered.odd(each, "it was returned before: an older answer, or a wrong one");
+                    answered.odd(each, messages::reply_line_returned_before());
                 }
             }
         }
@@ -131,11 +123,11 @@ impl Payouts {
                     Payout { grant: grant.clone(), month: line.month, part: line.part }
                 }
                 (Some((_, fen)), None) => {
-                    answered.odd(each, &format!("{} fen, and {fen} were sent", each.fen));
+                    answered.odd(each, messages::reply_amount_differs(each.fen, fen));
                     continue;
                 }
                 _ => {
-                    answered.odd(each, "it is not known whom it paid");
+                    answered.odd(each, messages::reply_payee_unknown());
                     continue;
                 }
             };

@@ -2,6 +2,7 @@
 
 use crate::accounts::Entry;
 use crate::csv::push_row;
+use crate::messages;
 use crate::payouts::{Payouts, Writer, is_past, not_now};
 use crate::rows::Booking;
 use crate::{Account, Batch, BatchState, Done, Form, Payee, Reviewed, SealedFile, Word, check};
@@ -29,15 +30,15 @@ impl Payouts {
         }
         self.check_approver(batch, actor)?;
         if batch.lines == 0 {
-            return Err(Refusal::Precondition(format!("batch {id} has no lines: cancel it")));
+            return Err(Refusal::precondition(messages::batch_empty(id)));
         }
         let lines = self.lines.get(id).into_iter().flatten();
         let entry = Self::commitment(lines, batch.month.year(), false);
         if let Some((Account::Budget { policy, year }, missing)) = self.accounts.short_of(&entry) {
             if over_budget.is_empty() {
                 let policy = self.policies.name(*policy);
-                let said = format!("the budget of {policy} for {year} is short of {missing} fen");
-                return Err(Refusal::Precondition(said));
+                let said = messages::budget_short(policy, *year, missing);
+                return Err(Refusal::precondition(said));
             }
             check::reason(over_budget)?;
         }
@@ -49,18 +50,16 @@ impl Payouts {
     }
 
     fn check_approver(&self, batch: &Batch, actor: &str) -> Result<(), Refusal> {
-        if self.extension.is_same_person(&batch.drafted_by, actor) {
-            let said =
-                format!("{actor} drafted batch {}: another person has to approve it", batch.id);
-            return Err(Refusal::Precondition(said));
+        if self.is_same_person(&batch.drafted_by, actor) {
+            let said = messages::batch_approved_by_drafter(actor, &batch.id);
+            return Err(Refusal::precondition(said));
         }
         check::person(actor)
     }
 
     fn unchanged(&self, id: &str, revision: u32) -> Result<&Batch, Refusal> {
         let batch = Some(self.known_batch(id)?).filter(|it| it.revision() == revision);
-        batch
-            .ok_or_else(|| Refusal::Precondition(format!("batch {id} has just changed: try again")))
+        batch.ok_or_else(|| Refusal::precondition(messages::batch_just_changed(id)))
     }
 
     pub(crate) fn approve_reviewed(
@@ -80,7 +79,7 @@ impl Payouts {
             }
             _ => return Err(not_now(batch, "approved")),
         };
-        self.extension.reviews.insert(id, review);
+        self.reviews.insert(id, review);
         Ok(done)
     }
 
@@ -90,11 +89,11 @@ impl Payouts {
         to: &mut Writer<'_>,
         payee: &Payee,
     ) -> Result<Done, Refusal> {
-        let before = self.extension.payees.clone();
-        let is_in_force = self.extension.payees.name(to, payee)?;
+        let before = self.payees.clone();
+        let is_in_force = self.payees.name(to, payee)?;
         let mut lines = self.unsealed(&payee.resident, |it, _| {
             let policy = self.policies.name(it.grant.policy);
-            before.of(&payee.resident, policy) != self.extension.payees.of(&payee.resident, policy)
+            before.of(&payee.resident, policy) != self.payees.of(&payee.resident, policy)
         });
         lines.retain(|it| self.batches.contains_key(&it.batch));
         for placed in lines {
@@ -125,12 +124,12 @@ impl Payouts {
         for expired in self.batches.values().filter(|it| it.state == BatchState::Closed) {
             // One year more, because January's batch can be sealed in December.
             if expired.month.year() + u16::from(ACCOUNTS_YEARS) + 1 < year {
-                self.extension.sealed.remove(&expired.id);
-                self.extension.reviews.remove(&expired.id);
+                self.sealed.remove(&expired.id);
+                self.reviews.remove(&expired.id);
             }
         }
-        self.extension.reviews.insert(id.clone(), review);
-        self.extension.sealed.insert(id, file);
+        self.reviews.insert(id.clone(), review);
+        self.sealed.insert(id, file);
         Ok(done)
     }
 

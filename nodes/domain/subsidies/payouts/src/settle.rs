@@ -19,12 +19,11 @@ impl Payouts {
         check::person(actor)?;
         check::reason(reason)?;
         if word == Word::Unknown {
-            return Err(Refusal::Invalid("say paid or returned".to_owned()));
+            return Err(Refusal::invalid("say paid or returned"));
         }
         let batch = self.known_batch(id)?;
         let said = (word, actor.to_owned());
-        let is_repeat =
-            |it: &(Word, String)| it.0 == word && self.extension.is_same_person(&it.1, actor);
+        let is_repeat = |it: &(Word, String)| it.0 == word && self.is_same_person(&it.1, actor);
         if batch.vouched.as_ref().is_some_and(is_repeat) || is_past(batch, BatchState::Answered) {
             return Ok(Done::Batch(Box::new(batch.clone())));
         }
@@ -56,7 +55,7 @@ impl Payouts {
         check::name("the name of who reconciles", actor)?;
         if differences.len() > DIFFERENCES_MAX {
             let said = format!("a batch is reconciled with up to {DIFFERENCES_MAX} differences");
-            return Err(Refusal::Invalid(said));
+            return Err(Refusal::invalid(said));
         }
         let batch = self.known_batch(id)?;
         if is_past(batch, BatchState::Reconciled) {
@@ -97,7 +96,7 @@ impl Payouts {
 
 /// Books that differ from ours do so by differences that have a case each, and by nothing else.
 fn add_up(batch: &Batch, others: [Tally; 2], differences: &[Difference]) -> Result<(), Refusal> {
-    let refused = |said: String| Err(Refusal::Precondition(said));
+    let refused = |said: String| Err(Refusal::precondition(said));
     let is_open = |each: &&Difference| each.class != Class::Late && each.case.is_empty();
     if let Some(open) = differences.iter().find(is_open) {
         return refused(format!("{} differs and has no case", open.payout));

@@ -1,7 +1,7 @@
 //! What can be done with payouts, and what comes of it.
 
 use crate::{Batch, Claim, Difference, Form, Month, Payee, RecoveryStep, SealedFile, Tally, Word};
-use schema::StoredFile;
+use schema::{StoredFile, Text};
 use serde::{Deserialize, Serialize};
 
 /// Lines of a bank's answer in one step.
@@ -148,8 +148,8 @@ pub struct Reviewed {
 }
 
 impl PayoutStep {
-    /// Whether only programs with the [`crate::Extension`] can read it.
-    pub fn needs_extension(&self) -> bool {
+    /// Whether it is refused before [`crate::Payouts::upgrade`].
+    pub fn needs_upgrade(&self) -> bool {
         match self {
             Self::Seal { form, .. } => !form.is_plain(),
             Self::Check { .. }
@@ -199,5 +199,5 @@ pub struct Answered {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Odd {
     pub line: u32,
-    pub cause: String,
+    pub cause: Text,
 }

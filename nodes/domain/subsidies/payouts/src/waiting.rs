@@ -114,7 +114,7 @@ pub(crate) fn note_review(
         let seen = payouts.waiting.seen.entry(batch).or_default();
         if seen.len() >= REVIEWERS_MAX && !seen.contains_key(&reviewer) {
             let limit = format!("at most {REVIEWERS_MAX} cashiers can review one batch");
-            return Err(Refusal::Exhausted(limit));
+            return Err(Refusal::exhausted(limit));
         }
         seen.insert(reviewer, targets);
     }

@@ -7,11 +7,13 @@ use crate::file::{CaseText, plain};
 use crate::language::evaluate::{Truth, row_of};
 use crate::language::syntax::{self, Syntax};
 use crate::language::tree::Node;
+use crate::messages;
 use crate::policy::Policy;
 use crate::told::Told;
 use crate::unit::Unit;
 use crate::verdict::{InForce, Verdict};
 use crate::{Lack, Outcome};
+use schema::Text;
 use std::collections::{BTreeMap, BTreeSet};
 use toml::Value;
 
@@ -41,7 +43,7 @@ pub struct CaseResult {
 pub struct Uncovered {
     /// Of the version.
     pub from: Month,
-    pub what: String,
+    pub what: Text,
     pub is_need: bool,
 }
 
@@ -143,15 +145,16 @@ impl Policy {
                 found.push(Uncovered { from: version.from, what, is_need });
             };
             for need in &version.needs {
-                for (side, word) in [(Truth::Yes, "holds"), (Truth::No, "fails")] {
+                for side in [Truth::Yes, Truth::No] {
                     let sees = |(case, asked): &(&Case, InForce<'_>)| {
                         asked.scope(&case.told.people()).truth(need.holds) == side
                     };
                     if !asked.iter().any(sees) {
-                        let what = format!(
-                            "clause {}: no case in which {:?} {word}",
-                            need.clause, need.say
-                        );
+                        let what = if side == Truth::Yes {
+                            messages::no_case_holds(&need.clause, &need.say)
+                        } else {
+                            messages::no_case_fails(&need.clause, &need.say)
+                        };
                         add(what, true);
                     }
                 }
@@ -166,7 +169,7 @@ impl Policy {
                     if !asked.iter().any(falls_in) {
                         let kind = version.kinds[*by];
                         let from = self.facts.text(kind, row.from);
-                        add(format!("no case in the row from {from}"), false);
+                        add(messages::no_case_in_row(from), false);
                     }
                 }
             }

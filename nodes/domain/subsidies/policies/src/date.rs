@@ -171,6 +171,18 @@ fn digits(text: &str, length: usize) -> Option<i32> {
     is_number.then(|| text.parse().ok()).flatten()
 }
 
+impl From<Date> for schema::Text {
+    fn from(day: Date) -> Self {
+        day.to_string().into()
+    }
+}
+
+impl From<Month> for schema::Text {
+    fn from(month: Month) -> Self {
+        month.to_string().into()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,24 +5,44 @@
 
 use crate::date::Month;
 use crate::fault::{Cause, nearest};
+use crate::messages;
 use crate::policy::Policy;
+use schema::Text;
 use std::fmt;
 
 /// Why a declaration is refused.
 #[derive(Clone, Debug, thiserror::Error)]
+#[error("{}", self.text())]
 pub enum Error {
-    #[error(transparent)]
     Fact(#[from] Cause),
-    #[error("{0:?}: write a period as :2027-03, :2027-03..2027-06 or :2027-03..")]
     Period(String),
-    #[error("{0} is computed from the grant and cannot be declared")]
     Computed(String),
-    #[error("{0} is not a fact of each member: leave out the @")]
     NotOfMember(String),
-    #[error("{fact} is a fact of each member: write {fact}@MEMBER, with one of [{members}]")]
     Member { fact: String, members: String },
-    #[error("{0} is declared twice")]
     Twice(String),
+}
+
+impl Error {
+    fn text(&self) -> Text {
+        match self {
+            Self::Fact(cause) => cause.text(),
+            Self::Period(name) => messages::declared_period_invalid(name),
+            Self::Computed(fact) => messages::declared_fact_computed(fact),
+            Self::NotOfMember(fact) => messages::declared_fact_not_of_member(fact),
+            Self::Member { fact, members } => messages::declared_member_missing(fact, members),
+            Self::Twice(fact) => messages::declared_twice(fact),
+        }
+    }
+
+    /// With the policy under which the facts were declared.
+    pub fn under(&self, policy: &str) -> Text {
+        match self {
+            Self::Fact(Cause::Value { fact, text, want }) => {
+                messages::declared_value_invalid(text, fact, want, policy)
+            }
+            other => messages::declaration_invalid(policy, other.text()),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -6,6 +6,7 @@ use crate::fault::Cause;
 use crate::file::{FactText, Formula, read};
 use crate::language::check::is_name;
 use crate::language::syntax::{self, Syntax};
+use crate::messages;
 use crate::people::{Absence, Given};
 use crate::unit::{Kind, Span, Unit};
 use serde::Deserialize;
@@ -170,11 +171,7 @@ impl Facts {
 
     /// A value as people write it, by the kind of its fact.
     pub fn read(&self, fact: &Fact, text: &str) -> Result<Given, Cause> {
-        let refused = |want: &str| Cause::Value {
-            fact: fact.name.clone(),
-            text: text.to_owned(),
-            want: want.to_owned(),
-        };
+        let refused = |want| Cause::Value { fact: fact.name.clone(), text: text.to_owned(), want };
         if let Some(absence) = Absence::parse(text) {
             return Ok(Given::Missing(absence));
         }
@@ -182,23 +179,20 @@ impl Facts {
             Kind::Truth => match text {
                 "true" | "yes" | "是" => Some(1),
                 "false" | "no" | "否" => Some(0),
-                _ => return Err(refused("it is yes or no")),
+                _ => return Err(refused(messages::fact_is_yes_or_no())),
             },
             Kind::Date => Date::parse(text).map(Date::number),
             Kind::Code(list) => {
                 let words = self.words(list);
                 let at = words.iter().position(|word| word == text);
-                let at =
-                    at.ok_or_else(|| refused(&format!("it is one of {}", words.join("、"))))?;
+                let at = at.ok_or_else(|| refused(messages::fact_is_one_of(words.join("、"))))?;
                 i64::try_from(at).ok()
             }
             Kind::Number(unit) => self.amount(text, unit),
         };
         value.map(Given::Value).ok_or_else(|| match fact.kind {
-            Kind::Number(unit) => {
-                refused(&format!("write a number of {}", unit.word(&self.currency)))
-            }
-            _ => refused("write a day as 2027-03-31"),
+            Kind::Number(unit) => refused(messages::fact_is_number(unit.word(&self.currency))),
+            _ => refused(messages::fact_is_day()),
         })
     }
 

@@ -324,7 +324,7 @@ pub(crate) fn read<T: for<'de> Deserialize<'de>>(text: &str) -> Result<T, Fault>
         } else {
             ""
         };
-        Cause::Toml(format!("{said}{hint}")).at(line)
+        Cause::Toml(schema::text::toml_cause(text, &format!("{said}{hint}"))).at(line)
     })
 }
 

@@ -25,6 +25,7 @@ mod file;
 mod garbage;
 mod language;
 mod life;
+pub mod messages;
 mod own_grant;
 mod page;
 mod people;

@@ -1,7 +1,7 @@
 //! Accounts as release 5e8836c stored them.
 
 use crate::office::{Bearer, DAY_US, HOUR_US, Office, role};
-use access::{Access, Grant, Right};
+use access::{Grant, Right};
 
 #[test]
 fn a_stored_role_ends_on_the_day_that_was_typed() {
@@ -27,16 +27,12 @@ fn only_departments_from_before_the_upgrade_keep_every_feed() {
         office.caller(who).unwrap().may_send_feed(feed, "")
     };
     let old = office.person(&chen, "police", &[role("department", "all")]);
-    assert!(sends(&office, &old, "deaths") && office.access.extension().is_none());
+    assert!(sends(&office, &old, "deaths"));
     assert!(office.access.roles().get("privacy_officer").is_none());
     office.access.upgrade();
     let new = office.person(&chen, "health", &[role("department", "all")]);
     office.access.upgrade();
     assert!(sends(&office, &old, "deaths") && sends(&office, &new, "health"));
     assert!(!sends(&office, &new, "deaths"));
-
-    let bytes = postcard::to_vec(&(&office.access, office.access.extension().unwrap())).unwrap();
-    let (mut read, extension): (Access, _) = postcard::from_bytes(&bytes).unwrap();
-    read.restore_extension(extension);
-    assert!(read == office.access && read.roles().get("privacy_officer").is_some());
+    assert!(office.access.roles().get("privacy_officer").is_some());
 }

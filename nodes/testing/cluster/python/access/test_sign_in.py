@@ -79,6 +79,15 @@ def test_a_code_is_needed_and_works_once(secure, signs_in):
         secure.api("Access/SignIn", name=name, password=PASSWORD, code=code)
 
 
+def test_the_command_asks_for_the_code_after_the_password(secure):
+    app = enrol(secure, secure.person("asked", "analyst"))
+    login = ("login", secure.cluster.grpc[0], "--ca", authority_file(secure), "--name", "asked")
+    refused = secure.run(*login, login=secure.folder / "asked.toml", typed=f"{PASSWORD}\n")
+    assert refused.returncode != 0 and "one-time code" in refused.stderr
+    taken = secure.run(*login, login=secure.folder / "asked.toml", typed=f"{PASSWORD}\n{app.code()}\n")
+    assert "signed in as asked" in taken.stdout, taken.stderr
+
+
 def test_every_node_knows_a_new_session_and_no_session_has_no_rights(secure):
     secure.person("quick", "monitor")
     for node in (0, 1, 2) * 2:

@@ -237,6 +237,13 @@ def test_ports_in_use_are_told(cluster, tmp_path):
     assert port in said and "--base-port" in said
 
 
+def test_too_few_nodes_for_the_cluster_in_a_folder_are_refused(tmp_path):
+    for number in (1, 2, 3):
+        (tmp_path / f"node{number}").mkdir()
+    said = fails(hearth("dev", "--nodes", "1", "--dir", tmp_path), USAGE)
+    assert "--nodes 3" in said and "--dir" in said
+
+
 def test_a_folder_that_ran_on_other_ports_names_them(tmp_path):
     first = Dev(tmp_path, "--bare")
     try:

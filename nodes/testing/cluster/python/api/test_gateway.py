@@ -82,6 +82,23 @@ def test_an_error_has_the_same_code_and_arguments_over_grpc_and_http(secure):
     assert (list(json.loads(text)), headers["hearth-error-code"]) == (["error"], "unauthenticated")
 
 
+def test_the_language_changes_an_errors_text_and_not_its_code(secure):
+    planner, owner = bearer(secure.person("reads", "planner")), bearer(secure.owner)
+
+    def refusal(call, request, **headers):
+        return json.loads(send(secure, f"POST /v1/rpc/{call}", request, **headers)[1])
+
+    for call, request, token, code, english, chinese in [
+        ("People/Find", {"words": "r00"}, planner, "role_required", "reads may not", "您的角色不能办理此事"),
+        ("Alerts/Act", {"alert_id": "a9", "action": "ack"}, owner, "alert_not_found", "no alert", "没有预警"),
+    ]:
+        plain = refusal(call, request, authorization=token)
+        translated = refusal(call, request, authorization=token, hearth_language="zh")
+        assert plain["error_code"] == code and plain["arguments"]
+        assert plain["error"].startswith(english) and translated["error"].startswith(chinese)
+        assert translated | {"error": ""} == plain | {"error": ""}
+
+
 def test_a_call_has_the_rights_and_regions_of_its_grpc_call(secure):
     west, planner = secure.person("west", f"caseworker@{WEST}"), secure.person("plans", "planner")
     found = [len(rpc(secure, "People/Find", {"words": key}, west)["people"]) for key in ("r00", "r12")]

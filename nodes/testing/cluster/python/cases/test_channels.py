@@ -3,11 +3,9 @@
 import email.policy
 import signal
 import ssl
-import threading
 from collections import Counter, defaultdict
 from contextlib import ExitStack
 from datetime import UTC, datetime, timedelta
-from http.server import ThreadingHTTPServer
 
 import pytest
 from aiosmtpd.controller import Controller
@@ -17,6 +15,7 @@ from conftest import hearth
 from connected import WITHIN_S, certificate, free_port, logs, restarted
 from launcher import until
 from notice_receivers import HOOK_KEY, SECRET, TOKEN, Providers
+from plain_http import serving
 from secure_cluster import secure_cluster
 
 CENTRE = "centre"
@@ -106,12 +105,9 @@ def site(tmp_path_factory):
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*certificate(folder))
     with ExitStack() as stack:
-        site = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Providers))
+        site = stack.enter_context(serving(Providers, taken=defaultdict(list), broken=True, secure=secure))
         site.socket.listen(128)
-        site.taken, site.broken, site.secure = defaultdict(list), True, secure
         site.alarm = lambda device, **more: gateway.http("POST /v1/events", sos(device) | more)
-        threading.Thread(target=site.serve_forever, daemon=True).start()
-        stack.callback(site.shutdown)
         smtp = Controller(Mailbox(site.taken["mail"]), "127.0.0.1", free_port(), ready_timeout=WITHIN_S,
                           server_hostname="mail", tls_context=tls, require_starttls=True, auth_required=True,
                           authenticator=lambda *given: AuthResult(success=given[-1].password == b"dummy"))

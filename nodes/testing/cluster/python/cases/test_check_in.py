@@ -8,7 +8,6 @@ import subprocess
 import threading
 import time
 from contextlib import ExitStack
-from http.server import ThreadingHTTPServer
 
 import pytest
 from api_client import Api, load_district, sos
@@ -16,6 +15,7 @@ from connected import WITHIN_S, logs, restarted
 from launcher import until
 from mosquitto import mosquitto
 from notice_receivers import HOOK_KEY, SECRET, Gateways
+from plain_http import serving
 from secure_cluster import secure_cluster, token_of
 from small_models import activate, stillness_model
 
@@ -128,10 +128,7 @@ def site(tmp_path_factory):
             api("People/SetIdentity", key=key, phones=[phone])
         activate(secure, stillness_model(folder, "still"), api.account("sam", "data_scientist").login)
     with ExitStack() as stack:
-        gateways = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Gateways))
-        gateways.sent, gateways.refusals = [], {}
-        threading.Thread(target=gateways.serve_forever, daemon=True).start()
-        stack.callback(gateways.shutdown)
+        gateways = stack.enter_context(serving(Gateways, sent=[], refusals={}))
         broker, url = stack.enter_context(mosquitto(folder)), f"http://127.0.0.1:{gateways.server_port}"
         for name, text in {"secret": SECRET, "token": TOKEN, "robot": f"{url}/robot", "hook": HOOK_KEY}.items():
             (folder / name).write_text(text)

@@ -13,6 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from conftest import REPOSITORY, Dev
+from plain_http import serving
 from standardwebhooks import Webhook, WebhookVerificationError
 from webhook_adapter import (
     KEY,
@@ -106,9 +107,6 @@ def test_the_documented_key_verifies_in_the_library(tmp_path: Path) -> None:
 def test_the_adapter_takes_either_key_while_it_is_changed(tmp_path: Path) -> None:
     other = "whsec_" + "B" * 32
     keys = adapter.key_from(f"{other}\n{KEY}\n")
-    server = ThreadingHTTPServer(("127.0.0.1", 0), adapter.handler(keys, adapter.Sent(tmp_path / "s"), None))
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    address = f"http://127.0.0.1:{server.server_port}/"
-    for number, key in enumerate((other, KEY)):
-        assert post(address, *signed({"id": f"msg_{number}", "notice_id": f"a1.{number}.li"}, key=key))[0] == 200
-    server.shutdown()
+    with serving(adapter.handler(keys, adapter.Sent(tmp_path / "s"), None)) as server:
+        for number, key in enumerate((other, KEY)):
+            assert post(server.url, *signed({"id": f"msg_{number}", "notice_id": f"a1.{number}.li"}, key=key))[0] == 200

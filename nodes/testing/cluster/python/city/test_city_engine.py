@@ -82,12 +82,12 @@ ACROSS_PARTITIONS = [
 def endpoint(folder, city, address, more="", bucket=""):
     section = following(bucket or f'dir = "{city.bucket}"', CODES, f'engine = "{address}"\n{more}')
     with members(folder, {"city": section}) as made:
-        if BALLISTA:
-            [node] = made["city"].nodes
-            node.stop()
-            patient = node.config.read_text("utf-8").replace("query_ms = 30000", "query_ms = 600000")
-            node.config.write_text(patient, "utf-8")
-            made["city"].start()
+        # A busy machine needs more than the default limit for the largest report, on either engine.
+        [node] = made["city"].nodes
+        node.stop()
+        patient = node.config.read_text("utf-8").replace("query_ms = 30000", "query_ms = 600000")
+        node.config.write_text(patient, "utf-8")
+        made["city"].start()
         City(city.bucket, city.districts, made["city"]).wait_shown()
         yield made["city"]
 

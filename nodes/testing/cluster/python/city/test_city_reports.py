@@ -69,6 +69,7 @@ def test_a_report_of_a_district_is_the_same_at_the_city(city, apis):
         if own != theirs:
             differing[report] = (list(own - theirs)[:1], list(theirs - own)[:1])
     assert len(asked) > 40
+    assert "false-cases" not in {it["report"] for it in listed}
     assert not differing, json.dumps(differing, ensure_ascii=False, indent=1)
 
 

@@ -2,17 +2,14 @@
 
 import json
 import os
-import queue
 import signal
-import threading
 from datetime import datetime, timedelta, timezone
-from http.server import ThreadingHTTPServer
 
 import pytest
 from api_client import EAST, WEST, Api, load_district
 from browser import DESK, TELEPHONE, raise_alarms, rpc
 from launcher import until
-from notice_receivers import Receiver
+from notice_receivers import webhook_receiver
 from secure_cluster import secure_cluster, token_of
 from sign_in_methods import App
 
@@ -32,18 +29,15 @@ ALTER = """((call, fields, fetch) => {
 
 @pytest.fixture(scope="module")
 def receiver():
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
-        server.notices, server.status = queue.Queue(), 200
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with webhook_receiver() as server:
         yield server
-        server.shutdown()
 
 
 @pytest.fixture(scope="module")
 def bureau(tmp_path_factory, receiver):
     secret = tmp_path_factory.mktemp("key") / "secret"
     secret.write_text("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "utf-8")
-    flags = ("--bare", "--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret", secret)
+    flags = ("--bare", "--webhook", receiver.url, "--webhook-secret", secret)
     with secure_cluster(tmp_path_factory.mktemp("bureau"), nodes=3, flags=flags) as secure:
         owner = Api(secure)
         load_district(owner, 3, 2)
@@ -175,6 +169,9 @@ def test_an_auditor_sees_who_saw_a_resident_and_reviews_an_emergency(bureau, bro
     rpc(bureau, "People/GetPortrait", {"resident_key": "r01"}, stranger)
     browser.sign_in(bureau, "audit", "auditor", at="/admin")
     browser.see("设置账号和角色")
+    browser.see("far.away · 社区工作者", "原始记录", css=".admin-detail")
+    assert "caseworker in" not in browser.text() and "good for setting" not in browser.text()
+    assert "caseworker in" in browser.script("document.body.textContent"), "the original is behind its disclosure"
     browser.check("admin-audit")
     browser.fill("居民编号", "王秀英")
     browser.click("查询")
@@ -334,6 +331,7 @@ def test_a_rule_is_tried_changed_and_taken_back_without_losing_other_changes(bur
     raise_alarms(bureau, "gas", "d01", value=12)
     bureau.wait_recorded()
     browser.sign_in(bureau, "duty", "duty_manager", at="/admin/rules")
+    browser.until(lambda: "其他险情报警设备 每" in browser.script("document.body.textContent"), "*danger has a name")
     browser.click("≥ 20 %LEL")
     browser.fill("阈值", "10.05")
     browser.see("阈值：20 → 10.05")

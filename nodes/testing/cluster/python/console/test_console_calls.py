@@ -1,17 +1,14 @@
 """The jobs of the console's screens, each by its role and through /v1/rpc, on a cluster with sign-in."""
 
 import json
-import queue
-import threading
 import time
-from http.server import ThreadingHTTPServer
 
 import grpc
 import pytest
 from api_client import EAST, WEST, Api, field, load_district, sos
 from conftest import REPOSITORY
 from launcher import until
-from notice_receivers import Receiver
+from notice_receivers import webhook_receiver
 from secure_cluster import secure_cluster
 
 DISTRICT, EAST_STREET = EAST[:6] + "000000", EAST[:9] + "000"
@@ -21,11 +18,8 @@ SQUARE = {"type": "Polygon", "coordinates": [[[120, 30], [120.1, 30], [120.1, 30
 
 @pytest.fixture(scope="module")
 def receiver():
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
-        server.notices, server.status = queue.Queue(), 200
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with webhook_receiver() as server:
         yield server
-        server.shutdown()
 
 
 @pytest.fixture(scope="module")
@@ -33,7 +27,7 @@ def api(tmp_path_factory, receiver):
     """r00 to r23 are in the east and r24 to r26 in the west, each with the home and device of that number."""
     folder, secret = tmp_path_factory.mktemp("console"), tmp_path_factory.mktemp("key") / "secret"
     secret.write_text("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "utf-8")
-    flags = ("--bare", "--webhook", f"http://127.0.0.1:{receiver.server_port}/", "--webhook-secret", secret)
+    flags = ("--bare", "--webhook", receiver.url, "--webhook-secret", secret)
     with secure_cluster(folder, flags=flags) as secure:
         owner = Api(secure)
         assert owner("People/ListPlaces").is_empty

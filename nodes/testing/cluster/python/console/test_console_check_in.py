@@ -36,7 +36,8 @@ def api(tmp_path_factory, browser):
 
 
 def case_in(api, home):
-    return until(lambda: [it for it in api("Alerts/List").alerts if it.dwelling_id == home], f"a case in {home}", 60)[0]
+    """A rule waits a minute for what may follow a late event."""
+    return until(lambda: [it for it in api("Alerts/List").alerts if it.dwelling_id == home], f"a case in {home}", 90)[0]
 
 
 def test_a_case_is_quiet_while_it_asks_and_shows_the_key_a_late_answer_and_a_new_alarm(api, browser):

@@ -121,9 +121,14 @@ def test_an_officer_works_a_gas_alarm_from_the_bar_to_its_close(desk, cases):
     desk.click("未接", within=SON)
     desk.see("未接", css="[aria-label=通话记录]")
     desk.fill("打给谁", "燃气公司")
-    desk.fill("通话内容", "<i>二十分钟</i>到")
+    note = "<i>二十分钟</i>到 health centre (closed), wang (child) son00（请假）2027-01-08T10:00:00Z"
+    desk.fill("通话内容", note)
     desk.click("记录通话")
     desk.see("<i>二十分钟</i>到", css="[aria-label=通话记录]")
+    son = desk.one("[aria-label=通话记录] tbody tr:first-child td:nth-child(2)").text
+    assert "子女" in son
+    desk.see(f"结果 未接通 · 对象 {son}", f"通话 · {note} · ", "son00 (子女)", css=".desk-history")
+    assert "\u2068" not in desk.text()
     desk.check("desk-calls")
 
     desk.click("派人")

@@ -182,7 +182,7 @@ def test_the_sql_editor_runs_cancels_and_exports(office, browser):
     browser.see("全角标点")
     browser.fill("SQL 语句", "SELECT colour FROM resident")
     browser.click("运行")
-    browser.see("colour", css="main [role=alert]")
+    browser.see("没有名为 colour 的列", css="main [role=alert]")
     assert table(browser) == []
     browser.reload()
     assert browser.one("textarea").get_attribute("value") == "SELECT colour FROM resident"

@@ -41,7 +41,7 @@ def test_a_sender_is_tried_and_connected_and_its_alarm_shows_its_position(tmp_pa
         path = re.search(r"/v1/sources/watches\?token=\w+", browser.text())[0]
         assert [secure.get(path, None, message)[0] for message in (ALARM, b"{broken")] == [200, 200]
         browser.go("/data/sources/watches")
-        browser.see("正常", "device_id")
+        browser.see("正常", "消息里没有设备编号")
         browser.check("sources-one")
         browser.click("修改")
         browser.click("更多设置")

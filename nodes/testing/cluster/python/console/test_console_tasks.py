@@ -2,10 +2,8 @@
 
 import csv
 import json
-import threading
 from collections import defaultdict
 from datetime import UTC, datetime, timedelta
-from http.server import ThreadingHTTPServer
 
 import grpc
 import pytest
@@ -13,8 +11,9 @@ from api_client import EAST, WEST, Api, load_district, sos
 from browser import DESK, TELEPHONE
 from launcher import until
 from notice_receivers import TOKEN, Providers
+from plain_http import serving
 from scipy.stats import binomtest
-from secure_cluster import secure_cluster
+from secure_cluster import secure_cluster, token_of
 from small_models import event
 
 FRAIL = [f"r{at:02}" for at in range(4, 20)]
@@ -213,9 +212,7 @@ def test_a_technician_repairs_adds_and_moves_devices(api, browser):
 
 
 def test_a_channel_is_set_up_in_the_browser_and_a_drill_goes_through_it(api, browser):
-    with ThreadingHTTPServer(("127.0.0.1", 0), type("Direct", (Providers,), {"tunnel": True})) as robot:
-        robot.taken, robot.broken = defaultdict(list), False
-        threading.Thread(target=robot.serve_forever, daemon=True).start()
+    with serving(type("Direct", (Providers,), {"tunnel": True}), taken=defaultdict(list), broken=False) as robot:
         browser.sign_in(api.secure, "ops", "operator", at="/admin/channels")
         browser.click("添加渠道")
         browser.fill("渠道代码", "duty")
@@ -234,7 +231,6 @@ def test_a_channel_is_set_up_in_the_browser_and_a_drill_goes_through_it(api, bro
         browser.see("演练，由王丽发起")
         until(lambda: "演练预警" in str(robot.taken), "the robot has the drill", 30)
         assert not api("Cluster/SetChannel", name="duty", accept_uncovered=True).channels
-        robot.shutdown()
     api("Events/Append", events=[sos("d03")])
     cases = {it.kind: it.alert_id for it in api("Alerts/List").alerts}
     with pytest.raises(grpc.RpcError, match="never merged"):
@@ -364,3 +360,11 @@ def test_a_weak_battery_and_a_flapping_sensor_are_one_task_and_no_case(api, brow
     browser.click("未发现问题")
     browser.click("办结任务")
     until(lambda: not tasks(api, kind="home_signs"), "it is closed", 30)
+
+
+def test_the_repair_of_a_gateway_names_it_in_words(api, browser):
+    api.secure.get("/v1/events", token_of(api.secure.owner), sos("d00") | {"kind": "spo2", "value": 97})
+    task_about(api, "gateway:owner", "device_repair")
+    browser.sign_in(api.secure, "lu", "technician", at="/tasks")
+    browser.see("网关 owner")
+    assert "gateway:" not in browser.text()

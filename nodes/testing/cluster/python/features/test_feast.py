@@ -35,7 +35,9 @@ def test_stubs_by_name(cluster, residents, said):
     assert set(features) == {"resident_key", "age", "door_n_1d", "gait_speed_mean_7d"}
     assert [row[0] for row in features["resident_key"]] == [residents[0], residents[1], "nobody"]
     assert [row[1] for row in features["resident_key"]] == ["PRESENT"] * 3
-    assert said["same"] == features
+    # The keys carry the time of the call, and the two services were called one after the other.
+    assert said["same"] | {"resident_key": None} == features | {"resident_key": None}
+    assert [row[:2] for row in said["same"]["resident_key"]] == [row[:2] for row in features["resident_key"]]
     # The windows move with the clock, the registers do not.
     for at, resident in enumerate(residents[:2]):
         value, status = online(cluster, resident)["age"]

@@ -40,7 +40,7 @@ def shopping_features(users, purchases, returns, user, at):
 def test_purchases_and_returns_of_users_are_trained_on_and_served(h):
     dice = np.random.default_rng(1)
     users = pd.DataFrame({"user_id": range(30), "verified": dice.random(30) < 0.5})
-    # User 0 has so many purchases that they are read in tiles.
+    # User 0 is a busy key.
     purchases = pd.DataFrame({"user_id": [0] * 900 + list(dice.integers(0, 30, 600)), "ts": times(dice, 1500, 60),
                               "product_id": dice.integers(0, 30, 1500), "price": dice.integers(5, 500, 1500)})
     returns = pd.DataFrame({"user_id": dice.integers(0, 30, 200), "ts": times(dice, 200, 60),

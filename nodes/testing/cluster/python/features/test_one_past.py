@@ -127,6 +127,17 @@ def test_served_rows_training_rows_and_backtest_rows_are_equal_for_a_lived_and_a
     assert sum(rises) > 10
 
 
+@pytest.mark.parametrize("aggregate", ["sum", "decayed_sum_365d"])
+def test_a_backtest_adds_the_readings_of_long_ago(h, aggregate):
+    ages = pd.to_timedelta([900, 730, 730, 35, 2], "D")
+    claims = pd.DataFrame({"id": 0, "yuan": [5, 7, 8, 1, 100], "ts": NOW - ages})
+    cards = h.entity(f"card_{aggregate}", {"id": [0]}, key="id")
+    rows = cards.view(spent=cards.events(claims).yuan.aggregate(aggregate)).at(claims[["id", "ts"]])
+    below, above = float(rows.spent.iloc[-1]) - 0.1, float(rows.spent.iloc[-1]) + 0.1
+    model = h.push(weighted_sum([1]), rows, name=f"card_{aggregate}", alert=below)
+    assert list(model.backtest(days=7, thresholds=[below, above]).table.cases) == [1, 0]
+
+
 def test_birth_and_sex_hold_before_the_roster_and_the_rest_does_not(site):
     feed(site, "roster", "resident", ["sex", "birth_ym", "living"])
     append(site, "roster", NOW - DAY, {"resident_key": "new", "sex": "F", "birth_ym": "1940-01", "living": "alone"})

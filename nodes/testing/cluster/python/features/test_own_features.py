@@ -65,7 +65,7 @@ def test_windows_filters_and_percentiles_of_earlier_and_later_events(site):
     assert math.isnan(online(site, "heat", "r01")["p95"])
 
 
-def test_a_year_of_meals_is_counted_and_one_diagnosis_is_found(site):
+def test_a_year_of_meals_is_counted_and_one_diagnosis_is_found(site, sam):
     Api(site).load(
         meal=[{"meal_id": f"m{day}", "resident_key": "r00", "ts": NOW - timedelta(day)} for day in range(1, 301)],
         health_summary=[{"resident_key": "r00", "chronic_codes": ["I10", "e11.9"]},
@@ -77,7 +77,10 @@ def test_a_year_of_meals_is_counted_and_one_diagnosis_is_found(site):
         push(site, text).check_returncode()
     assert online(site, "meals", "r00") == {"meals": 300, "diabetes": 1, "other": 0}
     assert [online(site, "meals", key)["diabetes"] for key in ("r01", "r02")] == [0, -1]
-    push(site, "exact_rows = false\n" + text.replace("version = 1", "version = 2")).check_returncode()
+    second = site.folder / "second.toml"
+    second.write_text("exact_rows = false\n" + text.replace("version = 1", "version = 2"), "utf-8")
+    site.done("view", "push", second, login=sam)
+    site.done("view", "activate", "meals", 2)
     assert online(site, "meals", "r00")["meals"] == 64
     assert "newest 64 rows" in Api(site)("Views/Get", name="meals").features[0].source
 

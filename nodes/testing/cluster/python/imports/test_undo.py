@@ -11,6 +11,7 @@ import pytest
 from adbc_driver_flightsql import DatabaseOptions
 from api_client import EAST, Api
 from office_lists import name, number, upload
+from paying_office import key
 from secure_cluster import TLS_ROOTS, secure_cluster
 
 NOVEMBER, DECEMBER, JANUARY = "2024-11-30", "2024-12-31", "2025-01-31"
@@ -32,10 +33,6 @@ def who(at):
 def roster(api, day, people, headings="", cells="", **options):
     lines = (f"{who(at)},东湖街道银河社区桂语苑{at + 1}幢101室{cells}" for at in people)
     return upload(api, "花名册.csv", [f"姓名,身份证号,住址{headings}", *lines], day=day, **options)
-
-
-def key(api, at):
-    return api("People/Find", words=number(at)).people[0].resident_key
 
 
 def identity(api, at):

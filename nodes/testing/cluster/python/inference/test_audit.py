@@ -10,6 +10,7 @@ import duckdb
 import numpy as np
 import pytest
 import tritonclient.grpc as triton
+from command_results import done
 from conftest import Dev, connect, hearth
 from launcher import until
 from node import Node
@@ -17,11 +18,6 @@ from tensors import CALL_WITHIN_S, entities, features, golden, refused
 
 DONE, REFUSED, DAMAGED = 0, 3, 5
 ZERO = "0" * 64
-
-
-def done(finished):
-    assert finished.returncode == DONE, finished.stderr
-    return finished.stdout
 
 
 def damaged(finished):

@@ -1,10 +1,8 @@
 """Alarms with a wrong envelope, and gateways whose message is not one new reading, with TLS and sign-in."""
 
 import base64
-import http.server
 import json
 import ssl
-import threading
 import time
 import urllib.error
 import urllib.request
@@ -12,35 +10,23 @@ import uuid
 
 import pytest
 from launcher import until
+from notice_receivers import webhook_receiver
 from secure_cluster import secure_cluster, token_of
 
 SECOND = 1_000_000
 HOUR = 3_600 * SECOND
 YEAR_2000 = 946_684_800 * SECOND
-NOTICES = []
-
-
-class Receiver(http.server.BaseHTTPRequestHandler):
-    def do_POST(self):
-        NOTICES.append(json.loads(self.rfile.read(int(self.headers["content-length"]))))
-        self.send_response(204)
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
 
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     secret = tmp_path_factory.mktemp("key") / "secret"
     secret.write_text("whsec_" + base64.b64encode(bytes(range(32))).decode())
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        flags = ("--webhook", f"http://127.0.0.1:{server.server_port}/", "--webhook-secret", str(secret))
+    with webhook_receiver(204) as server:
+        flags = ("--webhook", server.url, "--webhook-secret", str(secret))
         with secure_cluster(tmp_path_factory.mktemp("alarms"), flags=flags) as site:
-            site.officer = site.person("olga", "duty_officer")
+            site.officer, site.notices = site.person("olga", "duty_officer"), server.notices
             yield site
-        server.shutdown()
 
 
 @pytest.fixture
@@ -81,7 +67,7 @@ def cases(site):
 def doubtful_case(site, device):
     """The case as the officer's list has it, once its notice has arrived."""
     def notices():
-        return [notice for notice in NOTICES if notice["resident_key"] == device]
+        return [notice for notice in list(site.notices.queue) if notice["resident_key"] == device]
 
     until(notices, "a notice", 30)
     notice = notices()[0]

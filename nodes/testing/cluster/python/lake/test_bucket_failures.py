@@ -3,8 +3,7 @@
 import hashlib
 import json
 import re
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
 import pytest
@@ -13,6 +12,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from launcher import until
 from node import Node
+from plain_http import serving
 from secure_cluster import secure_cluster
 
 COUNT = "SELECT count(*) AS n FROM sensor_event"
@@ -60,11 +60,8 @@ class Handler(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def bucket():
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        server.objects, server.once, server.always, server.token = {}, [], None, "first"
-        threading.Thread(target=server.serve_forever, daemon=True).start()
+    with serving(Handler, objects={}, once=[], always=None, token="first") as server:
         yield server
-        server.shutdown()
 
 
 @pytest.fixture

@@ -114,7 +114,7 @@ def test_a_backup_has_the_sealed_readings_and_its_cluster_seals_them_alike(three
         assert other.files() == cluster.files() and other.rows(SUM) == before[0]
 
 
-def test_a_node_that_catches_up_seals_and_forgets_as_the_others_did(three, tmp_path):
+def test_a_node_that_catches_up_seals_forgets_and_corrects_as_the_others_did(three, tmp_path):
     cluster, _ = three
     [(key, name)] = cluster.rows("SELECT resident_key, name_mask FROM resident ORDER BY 1 LIMIT 1")
     named = f"SELECT count(*) FROM register_history WHERE key = '{key}' AND contains(cells, '{name}')"
@@ -125,6 +125,9 @@ def test_a_node_that_catches_up_seals_and_forgets_as_the_others_did(three, tmp_p
     cluster.start()
     cluster.each[2].stop()
     done(cluster.run("forget", key, "--reason", "asked", "--yes"))
+    wrong = cluster.rows("SELECT source, event_id FROM sensor_event WHERE kind = 'door' ORDER BY ts, 1, 2 LIMIT 2")
+    done(cluster.run("events", "withdraw", *wrong[0], "--reason", "a test"))
+    done(cluster.run("events", "correct", *wrong[1], "--time", "2026-02-01T12:00:00Z", "--reason", "its clock"))
     late(cluster, tmp_path, "missed")
     done(cluster.run("lake", "seal"))
     for node in (0, 1):
@@ -133,6 +136,8 @@ def test_a_node_that_catches_up_seals_and_forgets_as_the_others_did(three, tmp_p
     cluster.each[2].wait_ready()
     until(lambda: cluster.files(2) == cluster.files(0), "the node has the late file", WITHIN_S)
     assert cluster.rows(named, 2) == [(0,)] and cluster.rows(SUM, 2) == cluster.rows(SUM)
+    versions = "SELECT event_id, month(e.ts) FROM sensor_event e SEMI JOIN event_correction USING (source, event_id)"
+    assert cluster.rows(versions, 2) == [(wrong[1][1], 2)]
 
 
 def test_the_leader_seals_by_itself_and_what_comes_late_gets_a_file_of_its_own(tmp_path):

@@ -4,7 +4,6 @@ import json
 import re
 import secrets
 import shutil
-import time
 import urllib.request
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -21,17 +20,13 @@ from lakes import BUCKET, Nodes, store
 from launcher import until
 from node import Node
 from payout_steps import NEXT, NOW
+from personal_traces import reading
 from plain_http import lines, post
 from scheduled_backups import backup, listed
 from secure_cluster import secure_cluster
 from shim import shifted_clock
 
-DAY_US = 86_400_000_000
 WITHIN_S = 90
-
-
-def reading(device, name, days_ago):
-    return sos(device) | {"event_id": name, "kind": "door", "event_time_us": time.time_ns() // 1000 - days_ago * DAY_US}
 
 
 def test_a_privacy_officer_sets_periods_and_holds_and_the_disk_is_freed(tmp_path):

@@ -72,9 +72,12 @@ def test_every_page_is_of_one_kind_and_in_the_index():
 
 
 def test_only_the_changelog_and_the_stored_formats_name_a_released_commit() -> None:
-    commits = [path.name for path in (REPOSITORY / "nodes/testing/released").iterdir() if path.is_dir()]
-    pages = {path: text.partition("\n## Stored formats\n")[0] for path, text in MANUAL.items()}
-    assert {path.name for path, text in pages.items() if any(it in text for it in commits)} == {"CHANGELOG.md"}
+    fixtures = REPOSITORY / "nodes/testing/released"
+    # A whole word, since the name of a test may contain one.
+    commit = re.compile("|".join(rf"\b{path.name}\b" for path in fixtures.iterdir() if path.is_dir()))
+    pages = {path: text.partition("\n## Stored formats\n")[0]
+             for path, text in PAGES.items() if fixtures not in path.parents}
+    assert {path.name for path, text in pages.items() if commit.search(text)} == {"CHANGELOG.md"}
 
 
 def test_no_block_escapes_the_runner_by_its_language():

@@ -53,6 +53,16 @@ def test_from_the_command_line(client, run, folders, name, needs):
     check_answers(client, folders / name, f"cli_{name}")
 
 
+def test_the_run_that_logged_a_model_becomes_a_tag(run, address, folders, tmp_path):
+    folder = shutil.copytree(folders / "onnx_external_weights", tmp_path / "model")
+    described = folder / "MLmodel"
+    described.write_text(described.read_text("utf-8") + "run_id: 4f2a\n", "utf-8")
+    assert "run_id=4f2a, team=care" in done(run("model", "push", folder, "--name", "cli_logged", "--tag", "team=care"))
+    hearth.push(folder, name="logged", address=address)
+    with hearth.connect(address) as h:
+        assert h.model("logged").tags == {"run_id": "4f2a"}
+
+
 def test_rows_beside_a_folder_become_golden_rows(address, folders, tmp_path):
     rows = np.random.default_rng(1).normal(size=(50, 4))
     hearth.push(folders / "lightgbm_booster", rows, name="mlflow_with_rows", address=address, out=tmp_path)

@@ -186,7 +186,7 @@ def test_more_training_sets_than_a_node_has_temporary_tables(h):
     (lambda it: it.events({"id": [1], "a": [NOW], "b": [NOW]}), "name the column of times"),
     (lambda it: it.events({"id": [1], "ts": [NOW], "x": [2e9]}), "within ±1e9"),
     (lambda it: it.events({"id": [1], "ts": [NOW - 20_000 * DAY], "x": [1]}), "1 rejected"),
-    (lambda it: it.events({"id": [1], "ts": [NOW], **{f"x{n}": [1] for n in range(70)}}), "has room for"),
+    (lambda it: it.events({"id": [1], "ts": [NOW], **{f"x{n}": [1] for n in range(4_200)}}), "1 to 4096 kinds"),
     (lambda it: it.events({"id": [1], "ts": [NOW], "colour": ["red"]}).colour.mean("1h"), "holds categories"),
     (lambda it: it.events().heat, "no events have the column heat"),
     (lambda it: it.weight, "has no column weight"),
@@ -306,6 +306,22 @@ def test_the_client_and_adbc_give_the_same_events_the_same_ids(h):
     assert h.sql("SELECT count(*) AS n FROM sensor_event WHERE kind = 'till__paid'").n[0] == 3
     with pytest.raises(hearth.HearthError, match="3 events lie in the future"):
         events.load(sales.assign(ts=NOW + DAY))
+
+
+def test_equal_events_all_count_once_however_a_frame_is_cut_into_calls(h, monkeypatch):
+    frame = pd.DataFrame({"id": 1, "ts": NOW - DAY, "litres": [3.0] * 5, "grade": ["a", "a", "", None, "b"]})
+    with monkeypatch.context() as patch:
+        patch.setattr("hearth.client.event_columns.EVENTS_PER_CALL", 2)
+        events = h.entity("tap", {"id": [1]}, key="id").events(frame)
+    assert repr(events.load(frame)) == "0 added, 9 known, 0 rejected"
+    assert repr(events.load(pd.concat([frame, frame[:1]]))) == "2 added, 9 known, 0 rejected"
+    assert h.sql("SELECT sum(value) AS litres FROM sensor_event WHERE kind = 'tap__litres'").litres[0] == 18
+
+
+def test_a_wrong_key_of_a_record_is_named_by_its_position_in_the_frame(h):
+    frame = pd.DataFrame({"id": ["1", None, "1", "x"], "ts": NOW - DAY})
+    with pytest.raises(hearth.HearthError, match='position 3: id "x"'):
+        h.records("flush", frame, keys=[h.entity("drain", {"id": [1]}, key="id")])
 
 
 def test_sql_gets_frames_and_parameters_as_they_are(h):

@@ -15,14 +15,13 @@ import signal
 import socket
 import struct
 import subprocess
-import threading
 import time
 import urllib.parse
 import urllib.request
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from types import SimpleNamespace
 from unittest import mock
 
@@ -33,10 +32,10 @@ from api_client import EAST, Api, load_district, sos
 from conftest import REPOSITORY, Cluster
 from connected import WITHIN_S, certificate, free_port, logs
 from cryptography import x509
-from google.protobuf import json_format
 from launcher import until
 from node import Node
-from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
+from otlp import spans
+from plain_http import serving
 from prometheus_rules import SIGNS, expressions, prometheus_program
 from secure_cluster import Secure, authority_file, secure_cluster
 from shim import LIBRARY, OFFSET_S
@@ -111,10 +110,8 @@ def site(tmp_path_factory):
         site.token = secure.done("account", "token", "prometheus", "--label", "scrape", "--right", "look").strip()
         load_district(site.api, 3, 0)
         site.unconfigured = monitor(site, "doctor"), monitor(site, "status")
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as receiver, ExitStack() as stack:
-        receiver.exports, receiver.notices, receiver.status, receiver.refused = [], queue.Queue(), 200, set()
-        threading.Thread(target=receiver.serve_forever, daemon=True).start()
-        stack.callback(receiver.shutdown)
+    with (serving(Receiver, exports=[], notices=queue.Queue(), status=200, refused=set()) as receiver,
+          ExitStack() as stack):
         site.receiver, site.nodes = receiver, [Node(file) for file in sorted(folder.glob("node*/node.toml"))]
         outbox, tables = settings(folder, receiver.server_port)
         for node in site.nodes:
@@ -185,17 +182,6 @@ def test_all_is_well_once_every_check_has_passed(site):
     assert refused.returncode == 3 and "cannot be asked" in refused.stdout
 
 
-def spans(site):
-    """OTLP's JSON is that of protobuf, except that ids are hexadecimal. The parser refuses unknown fields."""
-    def as_base64(found):
-        return f'{found[1]}"{base64.b64encode(bytes.fromhex(found[2])).decode()}"'
-
-    texts = [re.sub(r'("(?:traceId|spanId|parentSpanId)":)"(\w*)"', as_base64, each) for each in site.receiver.exports]
-    requests = [json_format.Parse(text, ExportTraceServiceRequest()) for text in texts]
-    return [span for request in requests for node in request.resource_spans
-            for scope in node.scope_spans for span in scope.spans]
-
-
 def test_a_trace_follows_an_event_to_its_score_and_notice(site):
     site.secure.scientist = site.api.account("sam", "data_scientist").login
     deploy(site.secure, "warmth", "dwelling", TEMPERATURE, AT_ONCE + alert("overheated", 40))
@@ -206,7 +192,7 @@ def test_a_trace_follows_an_event_to_its_score_and_notice(site):
     index = on_follower.http("POST /v1/events", hot, headers)[0]["log_index"]
 
     def trace():
-        own = [span for span in spans(site) if span.attributes[-1].value.int_value == index]
+        own = [span for span in spans(site.receiver.exports) if span.attributes[-1].value.int_value == index]
         return len(own) >= 5 and {span.name for span in own} == {"ingest", "event", "score", "notice"} and own
 
     own = until(trace, "the trace is complete", WITHIN_S, lambda: site.receiver.exports)

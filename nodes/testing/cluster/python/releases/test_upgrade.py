@@ -5,16 +5,16 @@ The older program is `HEARTH_OLDER`, or whatever `make older` has built."""
 import json
 import random
 import signal
-import threading
 import time
 from collections import Counter
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 
 import pytest
 import tritonclient.grpc as triton
-from conftest import HEARTH
+from command_results import done
+from conftest import HEARTH, hearth
 from launcher import until
-from plain_http import call
+from plain_http import call, serving
 from tensors import entities
 from upgrades import CALL_WITHIN_S, NONE_HERE, OLDER, Caller, Readings, founded, post_all, reading, sql
 
@@ -55,10 +55,8 @@ def notices():
         def log_message(self, *_):
             pass
 
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield f"http://127.0.0.1:{server.server_port}/", taken
-    server.shutdown()
+    with serving(Receiver) as server:
+        yield server.url, taken
 
 
 @pytest.fixture(params=OLDER or [NONE_HERE], ids=lambda path: path.parent.name if path else "none")
@@ -179,5 +177,45 @@ def test_both_programs_decide_alike_about_an_alarm_that_nobody_answers(tmp_path,
         alarm(cluster, "unanswered")
         missed = "SELECT count(*) FROM alert_history WHERE reason LIKE 'no ack by %'"
         until(lambda: sql(cluster.nodes[1], missed)[0][0] >= 3, "the last level was reminded", 30)
+        cluster.agree()
+        cluster.agree()
+
+
+def kinds_file(folder, count):
+    """The last kind that version 1.1 has room for is about a body."""
+    file = folder / "kinds.toml"
+    listed = (f'[[kind]]\nname = "k{n}"\nunit = "1"\nmin = 0\nmax = 99\nbody = {json.dumps(n == 63)}\n'
+              for n in range(count))
+    file.write_text("".join(listed), encoding="utf-8")
+    return file
+
+
+def test_both_programs_store_alike_all_the_kinds_and_filters_that_the_older_has_room_for(tmp_path, older):
+    view = tmp_path / "view.toml"
+    features = (f'[[feature]]\nname = "f{n}"\nkind = "k63"\nwhere = "value > {n}"\naggregate = "sum"\nwindow = "1h"\n'
+                for n in range(72))
+    view.write_text('name = "wide"\nentity = "device"\nversion = 1\n' + "".join(features), encoding="utf-8")
+    with founded(tmp_path / "nodes", older, lambda run: None, "--bare") as cluster:
+        newer = cluster.nodes[0]
+        newer.stop()
+        newer.start(HEARTH)
+        newer.wait_ready()
+
+        def run(*words):
+            return hearth(*words, address=newer.grpc)
+
+        assert "can declare 64 kinds" in run("kind", "push", kinds_file(tmp_path, 65)).stderr
+        assert "k0" not in done(run("kind", "list"))
+        done(run("kind", "push", kinds_file(tmp_path, 64)))
+        assert "being upgraded" in run("kind", "retire", "k0").stderr
+        done(run("view", "push", view))
+        marks = {"value": 50, "attributes": {"hearth.only_changes": "1"}}
+        post_all(newer, [reading(f"e{n}", "meter", f"k{n}") | marks for n in range(64)])
+        cluster.agree()
+
+        done(run("cluster", "snapshot"))
+        newer.stop()
+        newer.start(older)
+        newer.wait_ready()
         cluster.agree()
         cluster.agree()

@@ -4,16 +4,16 @@ import base64
 import email.policy
 import json
 import signal
-import threading
 from collections import defaultdict
 from contextlib import ExitStack
 from datetime import datetime, timedelta, timezone
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 
 from aiosmtpd.controller import Controller
 from api_client import WEST, Api, load_district
 from connected import WITHIN_S, free_port, logs, restarted
 from launcher import until
+from plain_http import serving
 from secure_cluster import secure_cluster, token_of
 
 WORDS = "{ zh = '在册人员', en = 'Residents' }"
@@ -100,10 +100,8 @@ def test_an_edition_is_delivered_once_though_a_share_is_missing_and_the_leader_d
         return local_now() < due and due
 
     with ExitStack() as stack:
-        server, mails = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Receiver)), Mailbox()
-        server.taken = taken = defaultdict(list)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        stack.callback(server.shutdown)
+        taken, mails = defaultdict(list), Mailbox()
+        server = stack.enter_context(serving(Receiver, taken=taken))
         smtp, url = Controller(mails, hostname="127.0.0.1", port=free_port()), f"http://127.0.0.1:{server.server_port}"
         smtp.start()
         stack.callback(smtp.stop)

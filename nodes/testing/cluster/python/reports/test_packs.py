@@ -127,13 +127,16 @@ def test_other_roles_see_no_child_even_with_sensitive_rights(office, officer):
     wrong = {"time": "2025-03-01T00:00:00Z", "row": {"resident_key": "k1", "recognised": "zq"}}
     office.manager("Feeds/AppendRows", feed="child_welfare", lines=[json.dumps(wrong)])
     then = f"AS OF '{datetime.now(UTC).isoformat()}'"
-    for source in ("civil.child_welfare", "own.children", "metrics(['orphans'])", f"child_event {then}"):
+    for source in ("civil.child_welfare", "own.children", "metrics(['orphans'])", f"child_event {then}",
+                   "(SELECT SUM(orphans) FROM metrics.child_welfare)"):
         with pytest.raises(Error, match="role child_welfare"):
             rows(office, f"FROM {source}", scientist.login)
     for trace in (
         "resident_value", f"resident_value {then}", "register_history WHERE register = 'resident_value'",
         "row_provenance WHERE table_name = 'resident_value'", "dead_letter WHERE payload LIKE '%zq%'",
-        "access_log WHERE 'k2' IN people", "information_schema.tables WHERE table_name = 'child_welfare'",
+        "access_log WHERE 'k2' IN people",
+        # Definitions of measures and reports are listed for everybody, and tables of rows are not.
+        "information_schema.tables WHERE table_name = 'child_welfare' AND table_schema = 'civil'",
     ):
         assert rows(office, f"FROM {trace}") and not rows(office, f"FROM {trace}", scientist.login), trace
     assert "zq" not in str(rows(office, "FROM portrait('k1')", scientist.login))

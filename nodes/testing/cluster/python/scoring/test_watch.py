@@ -9,19 +9,15 @@ from collections import Counter
 
 import numpy as np
 import pytest
+from command_results import done
 from conftest import connect, hearth
 from scipy import stats
 from tensors import CALL_WITHIN_S, entities, features, golden
 
-DONE, REFUSED = 0, 3
+REFUSED = 3
 MODEL = "watched_risk"
 REFERENCE_ROWS, ROWS, PEOPLE = 500, 2_000, 40
 SEED = 20261122
-
-
-def done(finished):
-    assert finished.returncode == DONE, finished.stderr
-    return finished.stdout
 
 
 def sql(address, statement):

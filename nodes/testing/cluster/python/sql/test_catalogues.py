@@ -51,10 +51,10 @@ def test_both_catalogues_have_every_table_with_its_columns(office):
     assert by_flight["own.alone"] == ["resident_key", "called_on", "it's"] and "mine.notes" not in by_flight
     reports = sorted(name for (name,) in rows(office, "SELECT name FROM planning.catalogue"))
     assert len(reports) >= 500 and {*reports, "planning.measures"} <= set(by_flight)
-    for table in [*reports[::67], "planning.measures", "planning.elder_pyramid"]:
+    for table in [*reports[::67], "planning.measures", "planning.elder_pyramid", "metrics.meals"]:
         assert list(by_sql[table].items()) == [row[:2] for row in rows(office, f"DESCRIBE {table}")], table
     schemas = rows(office, "SELECT DISTINCT table_schema FROM information_schema.tables ORDER BY 1")
-    assert schemas == [("civil",), ("mine",), ("own",), ("planning",)]
+    assert schemas == [("civil",), ("metrics",), ("mine",), ("own",), ("planning",)]
 
 
 def test_flight_declares_keys(office):
@@ -75,7 +75,8 @@ def test_sqlalchemy_reflects_every_table(office):
     url = f"hearth://:{token_of(office.analyst)}@{office.cluster.flight[0]}?ca={authority_file(office)}"
     said = ask("sqlalchemy_hearth.py", url, np.empty(0), "", package=str(REPOSITORY / "models/python"))
     civil = rows(office, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'civil'")
-    assert all(said["tables"][table] for (table,) in civil) and said["schemas"] == ["civil", "own", "planning"]
+    assert all(said["tables"][table] for (table,) in civil)
+    assert said["schemas"] == ["civil", "metrics", "own", "planning"]
     assert said["tables"]["subsidy"]["missing"] == "VARCHAR[]" and said["missing"] == [["income"]]
     assert said["tables"]["planning.elder_pyramid"]["men"] == "BIGINT" and not said["has_other"]
     assert said["key"] == ["resident_key", "other_key", "kind"]

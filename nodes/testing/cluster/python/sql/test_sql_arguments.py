@@ -23,7 +23,7 @@ FUNCTIONS = {
     "FROM portrait": ["'nobody'"],
     "FROM hearth_list": ["'handle'"],
     "SELECT hearth_predict": ["'handle'", "['a']", "['1']"],
-    "SELECT hearth_sweep": ["'std:1d'", "[(1, 5, 5)]", "[(1, 1, 1)]"],
+    "SELECT hearth_sweep": ["'0:std:1d'", "[(1, 5, 5)]", "[(0, 1, 1, 9, 1, 1, 1)]", "[(1, 0, 1, 1, 0, 0)]"],
     "SELECT hearth_local_us": ["1"],
     "SELECT hearth_utc_us": ["1"],
     "SELECT day_kind": ["DATE '2026-05-01'"],

@@ -13,6 +13,7 @@ import pytest
 from adbc_driver_manager import dbapi
 from conftest import connect
 from external_clients import ask
+from flight_sql import rows
 from google.protobuf.any_pb2 import Any
 
 MESSAGE = "type.googleapis.com/arrow.flight.protocol.sql."
@@ -23,12 +24,6 @@ DAY = datetime.timedelta(days=1)
 def connection(cluster, district) -> Iterator[dbapi.Connection]:
     with connect(cluster.flight[0]) as connection:
         yield connection
-
-
-def rows(connection, sql: str, parameters=None) -> pa.Table:
-    with connection.cursor() as cursor:
-        cursor.execute(sql, parameters)
-        return cursor.fetch_arrow_table()
 
 
 def test_sqlalchemy(cluster, residents) -> None:

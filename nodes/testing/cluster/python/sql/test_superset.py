@@ -55,13 +55,24 @@ def test_superset_browses_and_draws(superset, browser, tmp_path_factory):
         office.done("sql", "CREATE VIEW own.meals AS FROM meal", login=api.account("li", f"analyst@{EAST}").login)
         url = f"hearth://li:{quote(PASSWORD)}@{office.cluster.flight[0]}?ca={authority_file(office)}"
         database = call("database/", database_name="hearth", sqlalchemy_uri=url)["id"]
-        assert sorted(call(f"database/{database}/schemas/")["result"]) == ["civil", "own", "planning"]
+        assert sorted(call(f"database/{database}/schemas/")["result"]) == ["civil", "metrics", "own", "planning"]
         for schema, table, column in (("civil", "subsidy", "missing"), ("planning", "elder_pyramid", "women")):
             listed = call(f"database/{database}/tables/?q=(schema_name:{schema})")["result"]
             described = call(f"database/{database}/table_metadata/?schema={schema}&name={table}")
             assert table in [it["value"] for it in listed] and column in [it["name"] for it in described["columns"]]
         asked = call("sqllab/execute/", database_id=database, sql="SELECT residents FROM metrics(['residents'])")
         assert asked["data"] == [{"residents": 3}]
+
+        preview = call(f"database/{database}/table_metadata/?schema=metrics&name=meals")["selectStar"]
+        assert call("sqllab/execute/", database_id=database, sql=preview)["data"][0]["column_name"] == "period"
+        measures = call("dataset/", database=database, schema="metrics", table_name="meals")["id"]
+        ratio = {"expressionType": "SIMPLE", "aggregate": "SUM", "column": {"column_name": "meals_per_diner"}}
+        query = {"columns": ["sex"], "metrics": [ratio | {"label": "each"}], "granularity": "period",
+                 "time_range": "2025-01-01 : 2025-04-01", "filters": [{"col": "community", "op": "IN", "val": [EAST]}]}
+        [result] = call("chart/data", datasource={"id": measures, "type": "table"}, queries=[query])["result"]
+        same = "SELECT sex, meals_per_diner AS each FROM metrics('meals_per_diner', 'sex', since := '2025-01', " \
+               f"until := '2025-03', region := '{EAST}')"
+        assert result["data"] == call("sqllab/execute/", database_id=database, sql=same)["data"]
 
         dataset = call("dataset/", database=database, schema="own", table_name="meals")["id"]
         month = {"columnType": "BASE_AXIS", "sqlExpression": "ts", "label": "ts", "timeGrain": "P1M"}

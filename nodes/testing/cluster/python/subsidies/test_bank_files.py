@@ -70,7 +70,8 @@ def first_month(office):
     refused("approve again", step, li, "seal", "b1", form=LAYOUT)
     refused("changed after your review", step, wang, "approve", "b1")
     assert "account_changed" in review(wang, "b1")[1]["r02"]
-    assert "other_payee" in str(step(wang, "approve", "b1").warnings)
+    approved = step(wang, "approve", "b1")
+    assert "other_payee" in str(approved.warnings) and "other_payee" not in str(approved.notes)
     refused("no column for another payee", step, li, "seal", "b1",
             form='columns = [{ title = "a", holds = "reference" }, { title = "b", holds = "fen" }]')
     (sha256,) = {step(li, "seal", "b1", form=LAYOUT).batch.sha256 for _ in range(2)}

@@ -95,7 +95,10 @@ def test_a_paper_form_goes_through_every_step_and_is_paid_from_its_own_day(offic
         step(li, "grant", "s1")
     with refused("PERMISSION_DENIED"):
         step(clerk, "dismiss", "s1")
-    assert "初审" in step(li, "sustain", "s1").waits_for
+    assert li("Subsidies/GetClaim", claim_id="s1").has_open_challenge
+    claim = step(li, "sustain", "s1")
+    assert (claim.waits_for, claim.next_step) == ("the step check (初审)", "check")
+    assert (claim.due_kind, claim.due.removesuffix(", provisionally")) == ("decision", f"decide by {claim.due_day}")
     cli(clerk, "do", "初审", "s1", "--day", ago(8), "--reason", "已核对")
     for action in ("visit", "post"):
         step(clerk, action, "s1", day=ago(8))

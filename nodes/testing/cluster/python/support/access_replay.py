@@ -22,7 +22,7 @@ HTTP_CODES = {401: "UNAUTHENTICATED", 403: "PERMISSION_DENIED", 404: "NOT_FOUND"
 # A call counts as a write unless it is named here.
 READS = re.compile(r"""^GET | /(Get|List|Find|Read|Watch|Check|Count|Replay|Render|Poll|DoGet|Server)\w*(\ \w+)?$
     | (Status|History|Match|Export|FamilyFeed|DeadLetters|Ready|Metadata|Config|Statistics|[Ii]ndex|features)$
-    | (/Score|ScoreMany|PrintLetters|Query|Search|Predict|[Ii]nfer|Describe|Diagnose|/Try|/v1/sql)$""", re.VERBOSE)
+    | (/Score|ScoreMany|Print\w+|Query|Search|Predict|[Ii]nfer|Describe|Diagnose|/Try|/v1/sql)$""", re.VERBOSE)
 
 
 @dataclass

@@ -22,6 +22,7 @@ from secure_cluster import PASSWORD, TLS_ROOTS, Secure, token_of
 
 EAST, WEST = "990201001001", "990201002001"
 FLIGHT = "/arrow.flight.protocol.FlightService/"
+NOT_LOCALIZED = "a message has arrived encoded: name its field in `//@ localized`"
 RIGHTS = runpy.run_path(REPOSITORY / ".ci/rights.py")["RIGHTS"]
 ROLES = tomllib.loads((REPOSITORY / "nodes/security/access/src/roles.toml").read_text("utf-8"))
 POLICY = """
@@ -144,7 +145,10 @@ class Api:
         method = self.methods[path]
         asked, answer = map(message_factory.GetMessageClass, (method.input_type, method.output_type))
         name = f"{path} {request['action']}" if "action" in request else path
-        answers = [answer.FromString(each) for each in self.raw(name, asked(**request).SerializeToString())]
+        encoded = self.raw(name, asked(**request).SerializeToString())
+        answers = [answer.FromString(each) for each in encoded]
+        # On the wire the marker is also the length of a text of 30 bytes.
+        assert not (b'\x1e["' in b"".join(encoded) and r'\036[\"' in str(answers)), f"{name}: {NOT_LOCALIZED}"
         return answers if method.server_streaming else answers[0]
 
     def http(self, route: str, body: Any = None, headers: Any = None, status: int = 200, **values: str) -> Any:
@@ -164,6 +168,7 @@ class Api:
         finally:
             connection.close()
         assert answer.status == status, f"{route}: {answer.status} {text}"
+        assert r'\u001e[\"' not in text, f"{route}: {NOT_LOCALIZED}"
         if status < 400:
             self.succeeded.add(route.partition("?")[0])
         return json.loads(text) if kind == "application/json" else text, answer.headers

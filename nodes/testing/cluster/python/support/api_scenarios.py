@@ -39,6 +39,8 @@ CITY = {"Publish": {}, "GetStatus": {}, "StepTransfer": {"action": "start", "res
 def events_and_feeds(api, _):
     assert api("Events/Append", events=[sos("d00")]).accepted == 1
     assert api("Events/Stream", events=[sos("d01")])[0].accepted == 1
+    assert api("Events/AppendColumns", times_us=[1_700_000_000_000_000], kinds=["motion"], device_ids=["d00"],
+               values=[1], is_history=True).parts[0].accepted == 1
     assert api.http("POST /v1/events", sos("d02"))[0]["accepted"] == 1
     secret = api("Sources/Set", name="hall").secret
     assert api.http("GET /v1/sources/{name}?token=" + secret, name="hall")[0] == "ok"
@@ -50,7 +52,13 @@ def events_and_feeds(api, _):
     assert [it.danger for it in api("Cluster/GetProtection").uncovered] == ["any_alarm"]
     assert api("Cluster/AcknowledgeUncovered", dangers=["any_alarm"]).uncovered[0].acknowledged_by == "owner"
     api("Kinds/Declare", name="noise", unit="dB", min=0, max=140)
+    noise = {"source": "hall", "event_id": "noise-1"}
+    api("Events/Append", events=[{**noise, "device_id": "d00", "kind": "noise", "value": 4,
+                                  "event_time_us": int(time.time() - 60) * 1_000_000}])
+    assert api("Events/Correct", corrections=[{**noise, "value": 40}], reason="wrong scale").replaced == 1
     assert api("Kinds/SetSampleRetention", seconds=600).sample_retention_s == 600
+    api("Kinds/DeclareMany", kinds=[{"name": name, "unit": "1", "max": 9} for name in ("dust", "glare")])
+    assert [kind.name for kind in api("Kinds/Retire", name="glare").kinds if kind.retired] == ["glare"]
     assert "noise" in [kind.name for kind in api("Kinds/List").kinds]
     api("Feeds/Push", spec='feed = "health"\nversion = 1\ndepartment = "卫健局"\ntable = "health_summary"')
     line = '{"seq":%d,"time":"2026-01-01T08:00:00+08:00","row":{"resident_key":"%s","drugs_n":3}}'
@@ -61,6 +69,8 @@ def events_and_feeds(api, _):
     assert "w99" in str(api("Feeds/FindUnknownKeys", table="dwelling", keys=["w00", "w99"]))
     declared = api("Feeds/ChangeSite", name="building.warden", value_type="text", **{"class": "personal"})
     assert "warden" in declared.tables[0] and api("Feeds/GetSite") == declared
+    warden = {"name": "building.warden", "value_type": "text", "class": "personal"}
+    assert api("Feeds/DeclareColumns", columns=[warden]) == declared
 
 
 def alerts(api, _):
@@ -146,6 +156,7 @@ def own_reports(api, _):
 def people_and_reports(api, _):
     assert len(api("People/Find", words="王").people) == 4
     assert api("People/GetPortrait", resident_key="r00").cases[0].kind == "sos"
+    assert api("People/PrintPortraits", resident_keys=["r00"])[0].data.startswith(b"%PDF")
     for route in ("GET /v1/people?q=w00", "GET /v1/people/{key}", "GET /v1/portrait/{resident}"):
         assert "r00" in str(api.http(route, key="w00", resident="r00")[0])
     assert "evacuation" in [report["id"] for report in api.http("GET /v1/reports")[0]]
@@ -188,6 +199,7 @@ def views(api, _):
         assert api(f"{service}/GetOnlineFeatures", feature_service="calls", entities=entities).results
     asked = {"feature_service": "calls", "entities": {"resident_key": ["r00"]}}
     assert api.http("POST /get-online-features", asked)[0]["results"][-1]["values"] == [3]
+    assert api("Views/Activate", name="calls", version=1).state == "current"
     assert api("Views/Retire", name="calls", version=1).state == "retired"
 
 
@@ -199,6 +211,9 @@ def models_and_scores(api, colleague):
           "ready", 30)
     for action in ("approve", "activate"):
         colleague("Models/Change", name=MODEL, version=VERSION, action=action)
+    colleague("Views/Activate", name=MODEL, version=3)
+    assert api("Models/SetTags", name=MODEL, version=VERSION, tags={"run_id": "a1"}).tags["run_id"] == "a1"
+    assert api("Models/SetAlias", name=MODEL, alias="champion", version=VERSION).aliases == ["champion"]
     assert api("Models/Backtest", name=MODEL, version=VERSION, days=1)[-1].result.versions[0].rows_scored
     scored = api("Scores/Score", model=MODEL, entity="r00", record=True, purpose="visit")
     assert api("Scores/ScoreMany", model=MODEL, entities=["r00"])[0].score == scored.score

@@ -5,13 +5,13 @@ import hmac
 import json
 import queue
 import re
-import threading
 import time
 from contextlib import contextmanager
 from hashlib import sha256
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
+from plain_http import serving
 from standardwebhooks import Webhook
 
 SECRET, TOKEN, HOOK_KEY = "SECdummy+secret", "dummy-token", "whsec_" + "A" * 32
@@ -138,16 +138,9 @@ def webhook_flags(folder):
     """The flags of a cluster whose webhook takes every notice."""
     (folder / "webhook.key").write_text("a key that no receiver checks, of 32 bytes", "utf-8")
     with webhook_receiver() as server:
-        yield "--webhook", f"http://127.0.0.1:{server.server_port}/", "--webhook-secret", folder / "webhook.key"
+        yield "--webhook", server.url, "--webhook-secret", folder / "webhook.key"
 
 
-@contextmanager
 def webhook_receiver(status=200):
     """A `Receiver` on a free port, which answers with `status` until that is changed."""
-    with ThreadingHTTPServer(("127.0.0.1", 0), Receiver) as server:
-        server.notices, server.status = queue.Queue(), status
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield server
-        finally:
-            server.shutdown()
+    return serving(Receiver, notices=queue.Queue(), status=status)

@@ -1,8 +1,11 @@
-"""Requests to the HTTP port of a cluster without TLS."""
+"""Requests to the HTTP port of a cluster without TLS, and servers that stand in for other systems."""
 
 import json
+import threading
 import urllib.error
 import urllib.request
+from contextlib import contextmanager
+from http.server import ThreadingHTTPServer
 
 WITHIN_S = 15
 
@@ -26,3 +29,15 @@ def post(address, body, content_type, **headers):
 
 def lines(*events):
     return "\n".join(json.dumps(each) for each in events)
+
+
+@contextmanager
+def serving(handler, **attributes):
+    """A server on a free port of the loopback address. It has its `url` and these attributes, for the handler."""
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        vars(server).update(attributes, url=f"http://127.0.0.1:{server.server_port}/")
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()

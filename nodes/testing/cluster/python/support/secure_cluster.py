@@ -34,13 +34,13 @@ class Secure:
     def authority(self) -> str:
         return tomllib.loads(self.owner.read_text("utf-8"))["authority"]
 
-    def run(self, *words: object, login: Path | None = None) -> subprocess.CompletedProcess[str]:
+    def run(self, *words: object, login: Path | None = None, typed: str = "") -> subprocess.CompletedProcess[str]:
         """`hearth` as somebody who has signed in; the owner where nobody is named."""
         environment = {**os.environ, "HEARTH_LOGIN": str(login or self.owner)}
         return subprocess.run(
             [HEARTH, *map(str, words)],
             env=environment,
-            stdin=subprocess.DEVNULL,
+            input=typed,
             capture_output=True,
             text=True,
             timeout=COMMAND_WITHIN_S,

@@ -2,14 +2,14 @@
 
 import importlib.util
 import json
-import threading
 import urllib.error
 import urllib.request
+from contextlib import ExitStack
 from datetime import UTC, datetime
-from http.server import ThreadingHTTPServer
 
 import pytest
 from conftest import REPOSITORY
+from plain_http import serving
 from standardwebhooks import Webhook
 
 KEY = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
@@ -21,18 +21,12 @@ spec.loader.exec_module(adapter)
 @pytest.fixture
 def serve(tmp_path):
     """Starts the adapter with a command; gives its address. What it sent stays over restarts."""
-    running = []
+    with ExitStack() as stack:
+        def start(command=None):
+            handler = adapter.handler(adapter.key_from(KEY), adapter.Sent(tmp_path / "sent.ndjson"), command)
+            return stack.enter_context(serving(handler)).url
 
-    def start(command=None):
-        sent = adapter.Sent(tmp_path / "sent.ndjson")
-        server = ThreadingHTTPServer(("127.0.0.1", 0), adapter.handler(adapter.key_from(KEY), sent, command))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        running.append(server)
-        return f"http://127.0.0.1:{server.server_port}/"
-
-    yield start
-    for server in running:
-        server.shutdown()
+        yield start
 
 
 def signed(notice, at=None, key=KEY):

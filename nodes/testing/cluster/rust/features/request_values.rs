@@ -206,6 +206,7 @@ async fn a_version_in_shadow_with_another_view_gets_the_values_of_the_call() {
         std::fs::write(path("burden.toml"), view).unwrap();
         cluster.stdout(&["view", "push", &path("burden.toml")]).await;
         let (package, version) = (path(&format!("model{version}")), version.to_string());
+        cluster.stdout(&["view", "activate", "burden", &version, "--actor", "wang"]).await;
         let train = ["train", known, "--view", "burden", "--family", "linear", "--label", "y"];
         let named = ["--name", "burden_model", "--holdout", "0", "--min-leaf", "1"];
         let made = ["--author", "li", "--version", &version, "--out", &package];

@@ -2,7 +2,7 @@
 //! whose native library is damaged goes on with everything else.
 
 use crate::support::gather::reading;
-use crate::support::local::{Cluster, Process, Shape, eventually, hearth, lay_out};
+use crate::support::local::{Cluster, Process, Shape, eventually, lay_out, refused_start};
 use crate::support::model_calls::{infer, known, put, score};
 use crate::support::people::settle;
 use crate::support::tables::number;
@@ -16,15 +16,6 @@ fn alone(dir: &Path) -> Process {
     lay_out(dir, &Shape { nodes: 1, ..Shape::default() }).remove(0)
 }
 
-/// Status and the one line with which `hearth serve` ended.
-async fn serve(config: &Path) -> (Option<i32>, String) {
-    let output = hearth(&["serve", "--config", config.to_str().unwrap()], "").await;
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    let last: Vec<&str> = said.lines().filter(|line| line.starts_with("hearth: ")).collect();
-    assert_eq!(last.len(), 1, "{said}");
-    (output.status.code(), last[0].to_owned())
-}
-
 #[tokio::test]
 async fn an_unknown_key_is_named_with_the_nearest() {
     let dir = tempfile::tempdir().unwrap();
@@ -32,7 +23,7 @@ async fn an_unknown_key_is_named_with_the_nearest() {
     let text = std::fs::read_to_string(&node.config).unwrap();
     for (good, bad) in [("heartbeat_ms", "hartbeat_ms"), ("cluster_id", "clusterid")] {
         std::fs::write(&node.config, text.replace(good, bad)).unwrap();
-        let (code, said) = serve(&node.config).await;
+        let (code, said) = refused_start(&node.config).await;
         assert_eq!(code, Some(2), "{said}");
         assert!(said.contains(bad) && said.contains(&format!("`{good}`")), "{said}");
         assert!(said.contains("node.toml"), "{said}");
@@ -52,7 +43,7 @@ async fn a_port_in_use_is_named() {
                 let address = [&of.grpc, &of.flight, &of.raft, &of.http][port];
                 let Ok(_taken) = TcpListener::bind(address) else { continue };
                 let code;
-                (code, said) = serve(&node.config).await;
+                (code, said) = refused_start(&node.config).await;
                 assert_eq!(code, Some(4), "{said}");
                 if said.contains(address) {
                     break 'layouts true;
@@ -83,7 +74,7 @@ async fn a_damaged_log_is_named() {
     let written = bytes.iter().rposition(|byte| *byte != 0).unwrap();
     bytes[written / 2] ^= 0x10;
     std::fs::write(&largest, bytes).unwrap();
-    let (code, said) = serve(&cluster.nodes[0].config).await;
+    let (code, said) = refused_start(&cluster.nodes[0].config).await;
     assert_eq!(code, Some(5), "{said}");
     let name = largest.file_name().unwrap().to_string_lossy().into_owned();
     assert!(said.contains(&name) && said.contains("damaged"), "{name}: {said}");

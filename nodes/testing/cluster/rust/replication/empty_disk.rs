@@ -1,7 +1,7 @@
 //! A node with an empty disk under an id or an address that the cluster knows.
 
 use crate::support::gather::motions;
-use crate::support::local::{Cluster, Process, Shape, eventually, hearth, lay_out};
+use crate::support::local::{Cluster, Process, Shape, eventually, hearth, lay_out, refused_start};
 use crate::support::tables::event_counts;
 use crate::support::turn::Turn;
 use std::time::{Duration, Instant};
@@ -13,15 +13,6 @@ const A_WHILE: Duration = Duration::from_secs(3);
 fn empty(node: &mut Process) {
     node.kill();
     std::fs::remove_dir_all(node.home.join("data")).unwrap();
-}
-
-/// The status and the one line that a start without `--rebuild` ends with.
-async fn refusal(node: &Process) -> (Option<i32>, String) {
-    let output = hearth(&["serve", "--config", node.config.to_str().unwrap()], "").await;
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    let last: Vec<&str> = said.lines().filter(|line| line.starts_with("hearth: ")).collect();
-    assert_eq!(last.len(), 1, "{said}");
-    (output.status.code(), last[0].to_owned())
 }
 
 async fn wait_for_voters(node: &Process, want: &[u64]) {
@@ -48,7 +39,7 @@ async fn an_empty_disk_is_refused_and_begins_anew_when_told_to() {
     let term = cluster.nodes[leader].status().await.unwrap().term;
     for (want, left) in [(4, "node 1 as a voter"), (5, "node 1 as one that has left")] {
         empty(&mut cluster.nodes[0]);
-        let (code, said) = refusal(&cluster.nodes[0]).await;
+        let (code, said) = refused_start(&cluster.nodes[0].config).await;
         assert_eq!(code, Some(5), "{said}");
         assert!(
             said.contains(left) && said.contains("hearth serve --config FILE --rebuild"),

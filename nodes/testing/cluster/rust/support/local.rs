@@ -296,6 +296,15 @@ pub(crate) async fn hearth(arguments: &[&str], addresses: &str) -> Output {
     output.await.unwrap_or_else(|_| panic!("{arguments:?} did not end")).unwrap()
 }
 
+/// Status and the one line with which `hearth serve` ended.
+pub(crate) async fn refused_start(config: &Path) -> (Option<i32>, String) {
+    let output = hearth(&["serve", "--config", config.to_str().unwrap()], "").await;
+    let said = String::from_utf8_lossy(&output.stderr).into_owned();
+    let last: Vec<&str> = said.lines().filter(|line| line.starts_with("hearth: ")).collect();
+    assert_eq!(last.len(), 1, "{said}");
+    (output.status.code(), last[0].to_owned())
+}
+
 async fn all_up(nodes: &mut [Process]) {
     let begun = Instant::now();
     for at in 0..nodes.len() {

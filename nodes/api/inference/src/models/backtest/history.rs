@@ -97,6 +97,6 @@ pub(super) async fn fit_period(
     {
         inputs.registers_from_us = inputs.from_us.max(loaded_us);
     }
-    inputs.kinds.values_mut().for_each(|reach_us| *reach_us = WARM_UP_US.max(*reach_us));
+    inputs.warm_up(WARM_UP_US);
     Ok(gaps)
 }

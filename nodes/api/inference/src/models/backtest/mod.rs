@@ -87,6 +87,10 @@ fn versions(
         })
     };
     let tried = loaded(version)?;
+    if tried.manifest().gives_vector() {
+        let said = format!("model {name} {version} gives a vector, which opens no cases");
+        return Err(Status::failed_precondition(said));
+    }
     if let Some(value) = tried.lacking_request(&[]) {
         return Err(Status::failed_precondition(format!(
             "model {name} {version} needs request value `{value}`, which the history does not have"
@@ -98,7 +102,7 @@ fn versions(
         .map(|it| loaded(&it.version))
         .transpose()?;
     let active = active.filter(|it| {
-        it.manifest().entity == tried.manifest().entity && it.lacking_request(&[]).is_none()
+        it.manifest().entity == tried.manifest().entity && it.why_only_calls().is_none()
     });
     Ok(std::iter::once(tried).chain(active).collect())
 }

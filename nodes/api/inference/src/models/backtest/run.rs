@@ -7,7 +7,7 @@ use proto::hearth::BacktestVersion;
 use schema::calendar::{DAY_US, HOUR_US, MINUTE_US};
 use schema::samples::AXES;
 use schema::table::Cell;
-use schema::{Kind, civil, derived, fixed};
+use schema::{Kind, KindSet, civil, derived, fixed};
 use serving::{Backtest, Loaded};
 use state::{Replayed, State};
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub(super) struct Run {
     next_step_us: i64,
     next_day_us: i64,
     /// By the code of an event kind: whether the view reads it. The other version's inputs come too.
-    reads: Vec<bool>,
+    reads: KindSet,
 }
 
 impl Run {
@@ -44,16 +44,12 @@ impl Run {
             tally.thresholds.clone(),
             i64::from(HANDLED_S) * SECOND_US,
         )?;
-        let is_read = |kind| {
-            scorer
-                .view()
-                .definitions()
-                .iter()
-                .any(|it| it.source.reads_kind(live.features().kinds().name(kind)))
-        };
-        let reads =
-            (0..Kind::CODES as u8).map(|code| Kind::from_code(code).is_some_and(is_read)).collect();
         let state = Replayed::new(live, scorer.view());
+        let kinds = state.state().features().kinds();
+        let mut reads = KindSet::default();
+        for feature in scorer.view().definitions() {
+            feature.source.add_kinds_to(&mut reads, kinds);
+        }
         Some(Self {
             state,
             scorer,
@@ -75,6 +71,8 @@ impl Run {
             if let RecordedInput::Reading { key, .. } | RecordedInput::Packet { device: key, .. } =
                 input
                 && !self.scorer.owns(key)
+                // Other entities' readings count for those of this shard.
+                && self.scorer.view().joins().is_empty()
             {
                 return;
             }
@@ -124,9 +122,10 @@ impl Run {
         let store = self.state.features_mut();
         let (table, row) = match input {
             RecordedInput::Reading { key, kind, device, micros } => {
-                let (kind, slot) = (store.kinds().find(kind)?, store.slot(entity, key)?);
+                let (kind, slot) = (store.kinds().find_readable(kind)?, store.slot(entity, key)?);
+                let is_selected = store.kinds().selection(kind).is_some();
                 store.record_from(
-                    DeviceId::of(device),
+                    if is_selected { DeviceId::RECORD } else { DeviceId::of(device) },
                     (entity, slot),
                     kind,
                     at_us,
@@ -138,7 +137,7 @@ impl Run {
                         .marks
                         .add_cancel(slot, Cancel { at_us, received_us: at_us });
                 }
-                return (is_counted && self.reads[kind.index()])
+                return (is_counted && self.reads.contains(kind.code()) && self.scorer.owns(key))
                     .then(|| self.scorer.note_reading(slot, key));
             }
             RecordedInput::Packet { device, interval_us, values } => {
@@ -152,8 +151,9 @@ impl Run {
                     interval_us,
                     &samples,
                 );
-                return self.reads[Kind::Acceleration.index()]
-                    .then(|| self.scorer.note_reading(slot, device));
+                return (self.reads.contains(Kind::Acceleration.code())
+                    && self.scorer.owns(device))
+                .then(|| self.scorer.note_reading(slot, device));
             }
             RecordedInput::Score { model, entity_kind, key, score } => {
                 self.state.scores_mut().replay(

@@ -1,5 +1,5 @@
 //! Triton's trace extension: every n-th request leaves its timestamps, and its tensors where that is
-//! wanted, in a file of the node's folder.
+//! wanted, in a file of the node's folder. In the mode `opentelemetry` it leaves spans instead.
 
 mod file;
 mod record;
@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use proto::inference::{TraceSettingRequest, TraceSettingResponse};
 use record::{Clock, Record};
 use serving::Moments;
-use settings::{Sample, Settings};
+use settings::{Mode, Sample, Settings};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
@@ -47,22 +47,42 @@ impl Tracer {
     }
 
     /// Changes what the request names and tells what holds now, for one model or for all.
-    pub(super) fn set(&self, request: TraceSettingRequest) -> Result<TraceSettingResponse, Status> {
+    pub(super) fn set(
+        &self,
+        request: TraceSettingRequest,
+        has_collector: bool,
+    ) -> Result<TraceSettingResponse, Status> {
         let mut settings = self.settings.lock();
-        settings.change(&request.model_name, request.settings)?;
+        let mut changed = settings.clone();
+        changed.change(&request.model_name, request.settings)?;
+        changed.check_modes(has_collector)?;
+        *settings = changed;
         self.on.store(settings.is_on(), Ordering::Relaxed);
         Ok(settings.told(&request.model_name))
     }
 
-    /// Whether this request is one of those to trace.
+    /// Whether this request is one of those to trace in a file.
     pub(super) fn begin(&self, model: &str) -> Option<Trace> {
+        let sample = self.sample(model, Mode::Triton)?;
+        Some(Trace { id: self.next_id.fetch_add(1, Ordering::Relaxed), sample })
+    }
+
+    /// Whether it is one of those to send to the collector.
+    pub(super) fn wants_span(&self, model: &str) -> bool {
+        self.sample(model, Mode::OpenTelemetry).is_some()
+    }
+
+    fn sample(&self, model: &str, mode: Mode) -> Option<Sample> {
         if !self.on.load(Ordering::Relaxed) {
             return None;
         }
         let mut settings = self.settings.lock();
+        if settings.mode(model) != mode {
+            return None;
+        }
         let sample = settings.sample(model);
         self.on.store(settings.is_on(), Ordering::Relaxed);
-        sample.map(|sample| Trace { id: self.next_id.fetch_add(1, Ordering::Relaxed), sample })
+        sample
     }
 
     pub(super) fn end(&self, trace: Trace, of: &Traced<'_>) {

@@ -7,10 +7,24 @@ use std::collections::{BTreeMap, HashMap};
 use tonic::Status;
 
 const FILE_NAME_MAX: usize = 64;
-/// Only what Triton calls its own mode; the other one needs a collector.
-const MODE: &str = "triton";
 
-#[derive(Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Mode {
+    #[default]
+    Triton,
+    OpenTelemetry,
+}
+
+impl Mode {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Triton => "triton",
+            Self::OpenTelemetry => "opentelemetry",
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
 pub(super) struct Settings {
     all: Scope,
     of_model: BTreeMap<String, Scope>,
@@ -25,6 +39,7 @@ struct Scope {
     count: Option<i64>,
     log_frequency: Option<u64>,
     file: Option<String>,
+    mode: Option<Mode>,
     seen: u64,
 }
 
@@ -57,7 +72,7 @@ impl Scope {
                 "trace_count" => self.count = None,
                 "log_frequency" => self.log_frequency = None,
                 "trace_file" => self.file = None,
-                "trace_mode" => {}
+                "trace_mode" => self.mode = None,
                 _ => return Err(unknown(key)),
             }
             return Ok(());
@@ -88,8 +103,11 @@ impl Scope {
                 let said = "must be a plain file name: it lies in traces/ of the node's folder";
                 self.file = Some(file_name(first).ok_or_else(|| wrong(said))?);
             }
-            "trace_mode" if first == MODE => {}
-            "trace_mode" => return Err(wrong("must be triton")),
+            "trace_mode" => {
+                let mode =
+                    [Mode::Triton, Mode::OpenTelemetry].into_iter().find(|it| it.name() == first);
+                self.mode = Some(mode.ok_or_else(|| wrong("must be triton or opentelemetry"))?);
+            }
             _ => return Err(unknown(key)),
         }
         Ok(())
@@ -101,6 +119,7 @@ impl Scope {
             && self.count.is_none()
             && self.log_frequency.is_none()
             && self.file.is_none()
+            && self.mode.is_none()
     }
 }
 
@@ -181,10 +200,30 @@ impl Settings {
             ("trace_count", one(count.to_string())),
             ("log_frequency", one(sample.log_frequency.to_string())),
             ("trace_file", one(sample.file)),
-            ("trace_mode", one(MODE.to_owned())),
+            ("trace_mode", one(self.mode(model).name().to_owned())),
         ];
         let told = settings.map(|(key, value)| (key.to_owned(), Told { value }));
         TraceSettingResponse { settings: told.into() }
+    }
+
+    pub(super) fn mode(&self, model: &str) -> Mode {
+        self.of_model.get(model).and_then(|own| own.mode).or(self.all.mode).unwrap_or_default()
+    }
+
+    /// Refuses spans that would go nowhere, or are to hold tensors.
+    pub(super) fn check_modes(&self, has_collector: bool) -> Result<(), Status> {
+        let models = self.of_model.keys().map(String::as_str).chain([""]);
+        for model in models.filter(|model| self.mode(model) == Mode::OpenTelemetry) {
+            let why = if !has_collector {
+                "needs telemetry.traces_url in the node's configuration"
+            } else if self.how(self.of_model.get(model)).tensors {
+                "does not go with the level TENSORS, because spans hold no personal data"
+            } else {
+                continue;
+            };
+            return Err(Status::invalid_argument(format!("trace_mode opentelemetry {why}")));
+        }
+        Ok(())
     }
 
     fn rate(&self, own: Option<&Scope>) -> u64 {
@@ -302,7 +341,7 @@ mod tests {
             ("trace_file", &["../t.json"]),
             ("trace_file", &[".hidden"]),
             ("trace_file", &[""]),
-            ("trace_mode", &["opentelemetry"]),
+            ("trace_mode", &["zipkin"]),
             ("volume", &["11"]),
             ("volume", &[]),
         ] {

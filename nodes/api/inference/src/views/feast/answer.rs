@@ -46,15 +46,20 @@ impl Answer {
                     // A restricted person reads as unknown.
                     let key: &str = if state.is_withheld(view.entity(), &key) { "" } else { &key };
                     let request = sent.get(of).map_or(&[][..], |sent| sent.row(row));
-                    let asked =
-                        features::Asked { key, as_of_us: known_us, rows: registers, request };
+                    let asked = features::Asked {
+                        key,
+                        as_of_us: known_us,
+                        rows: registers,
+                        request,
+                        keys: &asked.other_keys(view, row),
+                    };
                     (*of, state.features().read_asked(view, &asked))
                 })
                 .collect();
             for (each, column) in wanted.iter().zip(&mut columns) {
                 if let Some(vector) = read.get(&each.row()) {
-                    // A missing sequence has no default.
-                    let has_default = each.view.features()[each.feature].sequence_shape().is_none();
+                    // A missing sequence or vector has no default.
+                    let has_default = each.view.features()[each.feature].shape().is_empty();
                     put(column, vector, each, asked.with_defaults && has_default);
                 }
             }

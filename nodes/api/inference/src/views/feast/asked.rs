@@ -125,6 +125,13 @@ impl Asked {
         Sent::of(view, self.rows(), &columns).map_err(Status::invalid_argument)
     }
 
+    /// The keys of other entities that a view reads in one row, from the columns of their names.
+    pub(super) fn other_keys(&self, view: &FeatureView, row: usize) -> Vec<(String, String)> {
+        let names = view.request_keys();
+        let columns = self.keys.iter().filter(|it| names.contains(&it.name.as_str()));
+        columns.map(|it| (it.name.clone(), key_text(&it.values[row]))).collect()
+    }
+
     pub(super) fn rows(&self) -> usize {
         self.keys.first().map_or(0, |keys| keys.values.len())
     }
@@ -181,9 +188,13 @@ impl Asked {
 
     fn keys_of(&self, view: &FeatureView) -> Result<usize, Status> {
         let entity = view.entity();
-        // A declared table calls its key as it likes, so a request's only entity column is taken for it.
-        if view.site_table().is_some() && self.keys.len() == 1 {
-            return Ok(0);
+        // A declared table calls its key as it likes, so the only column that is nothing else is taken for it.
+        let mut taken = view.request_keys();
+        taken.extend(view.request().iter().map(|it| it.name.as_str()));
+        let is_free = |at: &usize| !taken.contains(&self.keys[*at].name.as_str());
+        let free: Vec<_> = (0..self.keys.len()).filter(is_free).collect();
+        if let (Some(_), [only]) = (view.site_table(), &free[..]) {
+            return Ok(*only);
         }
         let column = view
             .site_table()

@@ -3,7 +3,7 @@ import { Link, useSearchParams } from "wouter";
 import type { Api } from "../../../api/client";
 import { usePages } from "../../../api/queries";
 import { can } from "../../../api/session";
-import { t } from "../../../i18n";
+import { labels, t } from "../../../i18n";
 import { date, number, timeWithSeconds } from "../../../ui/format";
 import { Field, Form, useDraft } from "../../../ui/forms";
 import { Empty, Panel, Tag } from "../../../ui/layout";
@@ -13,6 +13,7 @@ import { PersonPicker } from "../../people/PersonPicker";
 import { listed } from "../editor/spec";
 import { areaFor, useRegionLabel } from "../places";
 import { addDays, fromInput } from "../time";
+import { useAuditDetails } from "./AuditDetails";
 import { useRoles } from "./Waiting";
 import { actionLabel, roleLabel } from "./words";
 
@@ -20,6 +21,7 @@ type Entry = Api["AccessEntry"];
 
 const NO_FILTER = { resident: "", name: "", from: "", until: "", exact: "" };
 const GRAVE = ["refused", "fail", "break_glass", "reset"];
+const originLabel = labels({ "data folder": t("服务器数据目录", "data folder") });
 
 function Entries({ filter }: { filter: typeof NO_FILTER }): ReactNode {
   const request = {
@@ -31,6 +33,8 @@ function Entries({ filter }: { filter: typeof NO_FILTER }): ReactNode {
   };
   const query = usePages("Access/ReadAccessLog", request);
   const [directory, regionLabel] = [useRoles().data, useRegionLabel()];
+  const entries = query.data?.flatMap((page) => page.entries) ?? [];
+  const details = useAuditDetails(entries, directory);
   const who = ({ name, role }: Entry): ReactNode => (
     <>
       {name && <Link to={`/admin/audit?${new URLSearchParams({ ...filter, name })}`}>{name}</Link>}{" "}
@@ -72,10 +76,10 @@ function Entries({ filter }: { filter: typeof NO_FILTER }): ReactNode {
         </Tag>
       )}
       <Loaded query={query}>
-        {(pages) => (
+        {() => (
           <Table
             label={t("访问记录", "Audit log")}
-            rows={pages.flatMap((page) => page.entries)}
+            rows={entries}
             rowKey={(entry) => entry.seq}
             empty={empty}
             columns={[
@@ -90,11 +94,8 @@ function Entries({ filter }: { filter: typeof NO_FILTER }): ReactNode {
               { title: t("操作人", "Who"), cell: who },
               { title: t("操作", "What"), cell: action },
               { title: t("涉及", "Concerned"), cell: seen },
-              {
-                title: t("详情", "Details"),
-                cell: (it) => <div className="admin-detail">{[it.object, it.detail, it.reason].filter(Boolean).join(" · ")}</div>,
-              },
-              { title: t("来源", "From"), cell: (entry) => entry.came_from },
+              { title: t("详情", "Details"), cell: details },
+              { title: t("来源", "From"), cell: (entry) => originLabel(entry.came_from) },
             ]}
           />
         )}

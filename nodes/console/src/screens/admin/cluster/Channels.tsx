@@ -13,7 +13,6 @@ import { dateTime, number, timeWithSeconds } from "../../../ui/format";
 import { Field, Form, useDraft } from "../../../ui/forms";
 import { Dialog, Empty, Facts, Panel, Tag } from "../../../ui/layout";
 import { Loaded, More } from "../../../ui/Loaded";
-import { explain } from "../../../ui/sentences";
 import { Table } from "../../../ui/Table";
 import { levelLabel } from "../duty/words";
 import { listed } from "../editor/spec";
@@ -59,7 +58,7 @@ function Test({ channel: { name, kind }, onClose }: { channel: Channel; onClose:
   const draft = useDraft(`channel.${name}`, { to: "" });
   async function send({ to }: { to: string }): Promise<void> {
     const { delivered, error } = await rpc("Cluster/TestChannel", { name, to });
-    if (!delivered) throw new Error(`${t("没有送达：", "Not delivered: ")}${explain(error)}`);
+    if (!delivered) throw new Error(`${t("没有送达：", "Not delivered: ")}${error}`);
     onClose();
   }
   return (

@@ -252,14 +252,15 @@ export function ruleSpec(units: Map<string, string>, deviceKinds: Options): Spec
     },
   );
 
+  const classes: Options = [...deviceKinds, ["*danger", t("其他险情报警设备", "Other devices that report dangers")]];
   const devices = family(
     t("设备在线与电量", "Devices"),
     t("添加设备类型", "Add a kind of device"),
     (it) =>
-      `${optionLabel(deviceKinds, it.class)} ${t(`每 ${span(it.heartbeat_s)}上报，缺 ${it.missed} 次算离线`, `reports every ${span(it.heartbeat_s)}, offline after ${it.missed} missed`)}`,
+      `${optionLabel(classes, it.class)} ${t(`每 ${span(it.heartbeat_s)}上报，缺 ${it.missed} 次算离线`, `reports every ${span(it.heartbeat_s)}, offline after ${it.missed} missed`)}`,
     { class: "", heartbeat_s: 86_400, missed: 3, battery_low: 20, battery_critical: 10, low_days: 0, life_years: 0 },
     {
-      class: { type: "choice", label: t("设备类型", "Kind of device"), options: deviceKinds, isOpen: true },
+      class: { type: "choice", label: t("设备类型", "Kind of device"), options: classes, isOpen: true },
       heartbeat_s: seconds(t("上报间隔", "Reports every")),
       missed: number(t("缺几次算离线", "Offline after so many missed")),
       battery_low: number(t("电量低（%）", "Battery low (%)"), OFF),

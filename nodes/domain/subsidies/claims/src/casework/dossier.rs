@@ -1,11 +1,12 @@
 //! What the office keeps about an application besides its decisions.
 
 use crate::claim::{Claim, State};
+use crate::messages;
 use crate::step::ClaimStep;
 use crate::stored;
 use imbl::{OrdMap, OrdSet, Vector};
 use policies::{Date, Month, Procedure, Stage};
-use schema::StoredFile;
+use schema::{StoredFile, Text};
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, LazyLock};
 
@@ -15,8 +16,10 @@ const REMOVED_MAX: usize = 1_024;
 /// Stored apart from the claims, whose encoding is released. Most claims have none.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Dossiers {
+    #[serde(with = "schema::positional")]
     by_claim: OrdMap<String, Arc<Dossier>>,
     /// Of all documents.
+    #[serde(with = "schema::positional")]
     pub blobs: OrdSet<[u8; 32]>,
     /// Of the documents removed last, which each node deletes from its disk.
     pub removed: Vector<[u8; 32]>,
@@ -67,7 +70,7 @@ pub struct Proposal {
     pub number: u32,
     pub step: ClaimStep,
     /// Why it needs a second person.
-    pub concern: String,
+    pub concern: Text,
     /// It lapses when the claim leaves this state.
     pub(super) state: State,
 }
@@ -148,15 +151,15 @@ impl Dossier {
     }
 
     /// What has to happen before a grant.
-    pub fn obstacle(&self, procedure: &Procedure, today: Date) -> Option<String> {
+    pub fn obstacle(&self, procedure: &Procedure, today: Date) -> Option<Text> {
         if self.is_challenged() {
-            return Some("the answer to a third party's objection".to_owned());
+            return Some(messages::waits_for_challenge());
         }
         if let Some(stage) = self.next_stage(procedure) {
-            return Some(format!("the step {} ({})", stage.as_str(), stage.zh()));
+            return Some(messages::waits_for_step(stage.as_str(), stage.zh()));
         }
         let [_, last] = self.posting(procedure).filter(|days| today <= days[1])?;
-        Some(format!("the end of its posting on {last}"))
+        Some(messages::waits_for_posting(last))
     }
 
     /// The month in which a running grant has to be reviewed.

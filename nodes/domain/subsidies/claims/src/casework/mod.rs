@@ -12,11 +12,12 @@ pub use posting::{Posted, posting};
 use crate::assessor::Assessor;
 use crate::claim::{Claim, State};
 use crate::desk::{Books, Desk, Line, MACHINE};
+use crate::messages;
 use crate::room::Claims;
 use crate::step::{Application, ClaimStep, Grant, Said};
 use crate::stored;
 use policies::{Date, Month, Policy};
-use schema::{At, Changes, Refusal};
+use schema::{At, Changes, Refusal, Text};
 use serde::{Deserialize, Serialize};
 
 /// How long ago an application that is entered today may have been made.
@@ -47,9 +48,9 @@ pub enum CaseStep {
 pub enum Progress {
     Done,
     /// Why it needs a second person.
-    Proposed(String),
+    Proposed(Text),
     /// What has to happen before the grant.
-    Waiting(String),
+    Waiting(Text),
 }
 
 impl CaseStep {
@@ -161,8 +162,8 @@ fn unrecorded<T>(work: impl FnOnce(&mut Books<'_>) -> T) -> T {
     work(&mut Books { ledger: &mut ledger::Ledger::default(), changes: &mut Changes::default() })
 }
 
-fn cannot<T>(message: String) -> Result<T, Refusal> {
-    Err(Refusal::Precondition(message))
+fn cannot<T>(message: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::precondition(message))
 }
 
 /// What a step works with.
@@ -186,14 +187,12 @@ impl<'a, 'b> Clerk<'a, 'b> {
     }
 
     fn find(&self, id: &str) -> Result<(Claim, Dossier, &'a Policy), Refusal> {
-        let claim = self
-            .claims
-            .get(id)
-            .ok_or_else(|| Refusal::NotFound(format!("no application {id:?}")))?;
+        let claim =
+            self.claims.get(id).ok_or_else(|| Refusal::not_found(messages::claim_not_found(id)))?;
         let assessor: &'a dyn Assessor = self.desk.assessor;
         let policy = assessor.circumstances().and_then(|it| it.policy(&claim.policy));
         let policy =
-            policy.ok_or_else(|| Refusal::NotFound(format!("no policy {:?}", claim.policy)))?;
+            policy.ok_or_else(|| Refusal::not_found(format!("no policy {:?}", claim.policy)))?;
         Ok((claim.clone(), self.claims.dossier(id).clone(), policy))
     }
 
@@ -211,9 +210,7 @@ impl<'a, 'b> Clerk<'a, 'b> {
 
     fn open_on(&mut self, application: &Application, day: Date) -> Result<Progress, Refusal> {
         if !(0..=BACKDATED_DAYS_MAX).contains(&(self.desk.today.days() - day.days())) {
-            return Err(Refusal::Invalid(format!(
-                "the day of an application is today or up to {BACKDATED_DAYS_MAX} days ago, not {day}"
-            )));
+            return Err(Refusal::invalid(messages::claim_day_invalid(BACKDATED_DAYS_MAX, day)));
         }
         if let Some(known) = self.claims.get(&application.claim).filter(|it| it.applied != day) {
             return cannot(format!("application {} was made on {}", known.id, known.applied));
@@ -249,12 +246,8 @@ impl<'a, 'b> Clerk<'a, 'b> {
             .flat_map(|it| self.claims.of(it))
             .find(|it| it.policy == claim.policy && !is_resumed(it));
         if let Some(it) = other {
-            return cannot(format!(
-                "{} has application {} for it, {}",
-                it.resident,
-                it.id,
-                it.word(self.desk.list)
-            ));
+            let state = messages::claim_state(it.word(self.desk.list));
+            return cannot(messages::claim_exists(&it.resident, &it.id, state));
         }
         match dossier.obstacle(&policy.procedure, self.desk.today) {
             Some(obstacle) if matches!(grant, ClaimStep::Grant(..)) => {

@@ -2,6 +2,7 @@
 
 use super::{Challenge, Clerk, Document, Dossier, Progress, Signature, cannot};
 use crate::claim::{Claim, State};
+use crate::messages;
 use crate::step::{Said, short};
 use policies::{Date, Procedure, Stage};
 use schema::Refusal;
@@ -64,10 +65,7 @@ pub(super) fn record(
     let (id, today) = (&claim.id, clerk.desk.today);
     let signature = Signature { by: said.by.clone(), on: day.unwrap_or(today) };
     if !(claim.applied..=today).contains(&signature.on) {
-        return Err(Refusal::Invalid(format!(
-            "the day must be between {} and {today}",
-            claim.applied
-        )));
+        return Err(Refusal::invalid(messages::day_out_of_range(claim.applied, today)));
     }
     let is_in_turn = match note {
         Note::Stage(_) => claim.state == State::Waiting,
@@ -75,10 +73,10 @@ pub(super) fn record(
         _ => true,
     };
     if !is_in_turn {
-        return cannot(format!(
-            "application {id} takes no {}: it is {}",
+        return cannot(messages::claim_step_out_of_turn(
+            id,
             note.as_str(),
-            claim.word(today.month())
+            messages::claim_state(claim.word(today.month())),
         ));
     }
     match note {
@@ -90,9 +88,7 @@ pub(super) fn record(
         }
         Note::AnswerChallenge(is_right) => answer(&mut dossier, &claim, *is_right)?,
         Note::Review if claim.look.is_some() => {
-            return cannot(format!(
-                "the policy gives another amount for {id}: change, recalculate or stop it first"
-            ));
+            return cannot(messages::review_needs_decision(id));
         }
         Note::Review => {
             for challenge in &mut dossier.challenges {
@@ -102,7 +98,7 @@ pub(super) fn record(
         }
         Note::ProofOfLife => keep_newest(&mut dossier.seen_alive, signature),
         Note::Reject if dossier.open_proposal(&claim).is_none() => {
-            return cannot(format!("application {id} has no proposal"));
+            return cannot(messages::claim_without_proposal(id));
         }
         Note::Reject => dossier.proposal = None,
         Note::Attach(document) => attach(&mut dossier, document)?,
@@ -110,7 +106,7 @@ pub(super) fn record(
             let at = dossier.documents.iter().position(|it| it.name == *name);
             dossier
                 .documents
-                .remove(at.ok_or_else(|| Refusal::NotFound(format!("no document {name:?}")))?);
+                .remove(at.ok_or_else(|| Refusal::not_found(format!("no document {name:?}")))?);
         }
     }
     clerk.claims.dossiers.put(id, dossier);
@@ -140,16 +136,13 @@ fn pass(
 ) -> Result<(), Refusal> {
     let next = dossier.next_stage(procedure).unwrap_or(Stage::Approve);
     if stage != next {
-        return cannot(format!("the policy asks for {} next, not for {}", next.zh(), stage.zh()));
+        return cannot(messages::claim_step_out_of_order(next.zh(), stage.zh()));
     }
     let sustained =
         dossier.challenges.iter().filter(|it| it.is_right == Some(true)).map(|it| it.on);
     let earliest = dossier.stages.iter().map(|it| it.1.on).chain(sustained).max();
     if let Some(day) = earliest.filter(|day| signature.on < *day) {
-        return Err(Refusal::Invalid(format!(
-            "{} cannot be earlier than the step of {day}",
-            stage.zh()
-        )));
+        return Err(Refusal::invalid(messages::claim_step_too_early(stage.zh(), day)));
     }
     dossier.stages.push((stage, signature));
     Ok(())
@@ -158,7 +151,7 @@ fn pass(
 /// If the objection is right, an application is examined and posted again, and a grant is due for review.
 fn answer(dossier: &mut Dossier, claim: &Claim, is_right: bool) -> Result<(), Refusal> {
     let Some(open) = dossier.challenges.iter_mut().find(|it| it.is_right.is_none()) else {
-        return cannot(format!("application {} has no open objection by a third party", claim.id));
+        return cannot(messages::no_open_challenge(&claim.id));
     };
     (open.is_right, open.needs_review) =
         (Some(is_right), is_right && claim.state != State::Waiting);
@@ -172,14 +165,10 @@ fn attach(dossier: &mut Dossier, document: &Document) -> Result<(), Refusal> {
     let name = &document.name;
     short("the name of a document", name)?;
     if name.contains(|it: char| it.is_control() || "/\\".contains(it)) {
-        return Err(Refusal::Invalid(
-            "the name of a document has no slash or control character".to_owned(),
-        ));
+        return Err(Refusal::invalid(messages::document_name_invalid()));
     }
     if dossier.documents.iter().any(|it| it.name == *name) {
-        return cannot(
-            "another document has this name: rename the file, or detach that one".to_owned(),
-        );
+        return cannot(messages::document_name_taken());
     }
     has_room(dossier.documents.len(), DOCUMENTS_MAX, "documents")?;
     dossier.documents.push(document.clone());

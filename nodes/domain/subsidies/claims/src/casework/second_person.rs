@@ -5,18 +5,19 @@ use super::{AUTOMATIC, Clerk, Dossier, Progress, Proposal, TAKE_OVER, cannot, un
 use crate::assessor::Verdict;
 use crate::claim::{Claim, State};
 use crate::desk::MACHINE;
+use crate::messages;
 use crate::owed::{Ground, MonthDue};
-use crate::paper::yuan;
 use crate::room::Claims;
 use crate::step::{ClaimStep, Grant, Said};
 use policies::{Month, Policy};
-use schema::{Refusal, same_account, same_person};
+use schema::money::chinese_yuan;
+use schema::{Refusal, Text, same_account, same_person};
 
 /// How far ahead months are evaluated.
 const AHEAD_MONTHS: i32 = 24;
 
 struct Concern {
-    text: String,
+    text: Text,
     /// Without sign-in, the clerk who took the application counts as the first person.
     clerk_counts: bool,
 }
@@ -94,10 +95,7 @@ pub(super) fn decide(
             return Ok(Progress::Proposed(text));
         }
         if is_others || open.step.as_str() != step.as_str() {
-            return cannot(format!(
-                "application {} has a proposal: confirm or reject it first",
-                claim.id
-            ));
+            return cannot(messages::claim_has_proposal(&claim.id));
         }
     }
     let proposal = Proposal {
@@ -106,7 +104,7 @@ pub(super) fn decide(
         concern: text.clone(),
         state: claim.state,
     };
-    let description = proposal.to_string();
+    let description = proposal.text();
     dossier.proposal = Some(proposal);
     clerk.claims.dossiers.put(&claim.id, dossier);
     clerk.note(claim, ["propose", &said.by, &description]);
@@ -121,22 +119,19 @@ pub(super) fn confirm(
     said.check("confirm", false)?;
     let (claim, dossier, policy) = clerk.find(&said.claim)?;
     let Some(proposal) = dossier.open_proposal(&claim) else {
-        return cannot(format!("application {} has no proposal", claim.id));
+        return cannot(messages::claim_without_proposal(&claim.id));
     };
     if number.is_some_and(|it| it != proposal.number) {
-        return cannot(format!("the proposal was replaced by {proposal}"));
+        return cannot(messages::proposal_replaced(proposal.text()));
     }
     let first = proposal.said();
     if !are_two(&first.by, &said.by) {
-        return cannot(format!("{} proposed this: another person has to confirm it", first.by));
+        return cannot(messages::second_confirmer_required(&first.by));
     }
     if let Some(now) = concern(clerk, &proposal.step, (&claim, &dossier, policy))?
         .filter(|it| it.text != proposal.concern)
     {
-        return cannot(format!(
-            "the case has changed since the proposal ({}): reject it, and propose anew",
-            now.text
-        ));
+        return cannot(messages::proposal_outdated(now.text, "reject it, and propose anew"));
     }
     // The ledger has one actor, so the reason names the second.
     let reason = format!("{}（复审人：{}）", first.reason, said.by);
@@ -192,12 +187,12 @@ fn concern(
         && *fen > claim.rate(*from)
     {
         concerns.push(Concern {
-            text: format!("the policy's amount for {from} is unknown"),
+            text: messages::policy_amount_unknown_for(*from),
             clerk_counts: false,
         });
     }
     Ok(concerns.into_iter().reduce(|one, other| Concern {
-        text: format!("{}; {}", one.text, other.text),
+        text: Text::join([one.text, other.text], "; "),
         clerk_counts: one.clerk_counts && other.clerk_counts,
     }))
 }
@@ -217,35 +212,28 @@ fn of_procedure(
     let is_writer = claim.written_by.iter().any(|it| same_person(it, &said.by));
     let text = match (step, dossier.obstacle(&policy.procedure, desk.today)) {
         (ClaimStep::Grant(..), _) if is_bulk && claim.channel == TAKE_OVER => {
-            return cannot(format!(
-                "another system has paid {}: confirm or repeat its take-over",
-                claim.id
-            ));
+            return cannot(messages::claim_is_take_over(&claim.id));
         }
         (ClaimStep::Grant(..), Some(obstacle)) => {
-            return cannot(format!("application {} waits for {obstacle}", claim.id));
+            return cannot(messages::claim_waits(&claim.id, obstacle));
         }
-        (ClaimStep::GrantFrom(..), Some(obstacle)) => {
-            format!("it is taken over without {obstacle}")
-        }
+        (ClaimStep::GrantFrom(..), Some(obstacle)) => messages::taken_over_without(obstacle),
         (ClaimStep::GrantFrom(_, _, from), _) if *from < desk.list => {
-            format!("it is taken over with arrears from {from}")
+            messages::taken_over_with_arrears(*from)
         }
-        _ if policy.two_people && (is_writer || is_bulk) => {
-            "the policy wants two people".to_owned()
-        }
+        _ if policy.two_people && (is_writer || is_bulk) => messages::policy_wants_two_people(),
         _ if is_refusal => {
             let assessed = clerk.claims.assess(claim, desk.list, desk.today, desk.assessor);
             let Some(Verdict::Full(fen @ 1..)) = assessed.map(|it| it.answer.verdict()) else {
                 return Ok(None);
             };
             return Ok(Some(Concern {
-                text: format!("the policy gives {}", yuan(fen)),
+                text: messages::policy_gives(chinese_yuan(fen)),
                 clerk_counts: true,
             }));
         }
         _ if dossier.challenges.iter().any(|it| it.is_right == Some(true)) => {
-            "a third party's objection was right".to_owned()
+            messages::challenge_was_right()
         }
         _ => return Ok(None),
     };
@@ -272,44 +260,49 @@ fn of_month(
     let gap = if follows_policy { 0 } else { fen - after.policy_fen.unwrap_or(0) };
     let exceeded = ceiling.filter(|it| fen > *it && (is_raise || before.is_none()));
     let policy = (gap != 0).then(|| match after.policy_fen {
-        Some(gives) => format!("the policy gives {}", yuan(gives)),
-        None => "the policy's amount is unknown".to_owned(),
+        Some(gives) => messages::policy_gives(chinese_yuan(gives)),
+        None => messages::policy_amount_unknown(),
     });
-    let causes: Vec<_> = policy
-        .into_iter()
-        .chain(exceeded.map(|it| format!("the ceiling is {}", yuan(it))))
-        .collect();
-    let text = format!("{} for {month}, but {}", yuan(fen), causes.join(" and "));
+    let causes =
+        policy.into_iter().chain(exceeded.map(|it| messages::policy_ceiling(chinese_yuan(it))));
+    let text =
+        messages::amount_departs(chinese_yuan(fen), month, causes.reduce(messages::both_concerns)?);
     let is_more = is_raise
         || exceeded.is_some()
         || (gap > 0 && after.policy_fen.is_some() && before.is_none());
     let concern = Concern { text, clerk_counts: !is_more };
-    (!causes.is_empty()).then_some((gap.abs().max(exceeded.map_or(0, |it| fen - it)), concern))
+    Some((gap.abs().max(exceeded.map_or(0, |it| fen - it)), concern))
 }
 
 impl Proposal {
     fn said(&self) -> Said {
         self.step.said().cloned().unwrap_or_default()
     }
-}
 
-impl std::fmt::Display for Proposal {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let month = |word, month: Option<Month>| month.map_or_default(|it| format!(" {word} {it}"));
-        let grant = |it: &Grant, from| {
-            let amount = it.fen.map_or_else(|| "the policy's amount".to_owned(), yuan);
-            format!("grant {amount}{}{}", month("from", from), month("until", it.until))
+    pub fn proposer(&self) -> &str {
+        self.step.said().map_or("", |it| &it.by)
+    }
+
+    /// Who proposes what, why it waits, and their reason.
+    pub fn text(&self) -> Text {
+        let grant = |it: &Grant, from: Option<Month>| {
+            let amount =
+                it.fen.map_or_else(messages::amount_by_policy, |fen| chinese_yuan(fen).into());
+            let text =
+                from.into_iter().fold(messages::proposed_grant(amount), messages::proposed_from);
+            it.until.into_iter().fold(text, messages::proposed_until)
         };
-        let what = match &self.step {
+        let step = match &self.step {
             ClaimStep::Grant(_, it) => grant(it, None),
             ClaimStep::GrantFrom(_, it, from) => grant(it, Some(*from)),
-            ClaimStep::Change(_, from, fen) => format!("change to {} from {from}", yuan(*fen)),
-            ClaimStep::Refuse(_) => "refuse".to_owned(),
-            ClaimStep::Answer(..) => "overturn".to_owned(),
-            other => other.as_str().to_owned(),
+            ClaimStep::Change(_, from, fen) => messages::proposed_change(chinese_yuan(*fen), *from),
+            ClaimStep::Refuse(_) => messages::proposed_refusal(),
+            ClaimStep::Answer(..) => messages::proposed_overturn(),
+            ClaimStep::Annul(_) => messages::proposed_annulment(),
+            ClaimStep::Recalculate(_) => messages::proposed_recalculation(),
+            other => other.as_str().into(),
         };
         let Said { by, reason, .. } = self.said();
-        let text = format!("#{} by {by}: {what} ({}) {reason}", self.number, self.concern);
-        f.write_str(text.trim_end())
+        messages::claim_proposal(self.number, by, step, &self.concern, reason)
     }
 }

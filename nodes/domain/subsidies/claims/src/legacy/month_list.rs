@@ -80,16 +80,6 @@ impl Drawing {
 }
 
 impl Claims {
-    pub fn lists(&self) -> &Lists {
-        &self.lists
-    }
-
-    #[must_use]
-    pub fn with_lists(mut self, lists: Lists) -> Self {
-        self.lists = lists;
-        self
-    }
-
     /// Begins the list of the month after the last one.
     pub fn begin_list(
         &mut self,
@@ -99,13 +89,13 @@ impl Claims {
     ) -> Result<(), Refusal> {
         let next = self.next_list(at);
         if month != next {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "the list of {next} comes next, not {month}"
             )));
         }
         let last = Date::at(at.time_us, &self.zone).month().plus(1);
         if month > last {
-            return Err(Refusal::Precondition(format!(
+            return Err(Refusal::precondition(format!(
                 "{last} is the last list that can be drawn up now"
             )));
         }

@@ -2,8 +2,9 @@
 
 use super::month;
 use crate::claim::{Act, Claim, Rate, Rhythm};
-use crate::paper::{Paper, yuan};
+use crate::paper::Paper;
 use policies::Month;
+use schema::money::chinese_yuan;
 
 pub(super) struct Award<'a> {
     claim: &'a Claim,
@@ -17,7 +18,7 @@ pub(super) struct Award<'a> {
 
 /// `每月100元`.
 pub(crate) fn amount(rhythm: Rhythm, fen: i64) -> String {
-    format!("{}{}", how_often(rhythm), yuan(fen))
+    format!("{}{}", how_often(rhythm), chinese_yuan(fen))
 }
 
 fn how_often(rhythm: Rhythm) -> &'static str {
@@ -73,12 +74,12 @@ impl<'a> Award<'a> {
         let runs = self.last.is_none_or(|last| self.decided <= last);
         match *self.rates.as_slice() {
             [Rate { from, fen }] if rhythm == Rhythm::Once => {
-                paper.say(format!("{whom}可以一次性领{}。", yuan(fen)));
+                paper.say(format!("{whom}可以一次性领{}。", chinese_yuan(fen)));
                 paper.say(format!("这笔钱计在{}。", month(from)));
                 return;
             }
             [Rate { from, fen: fen @ 1.. }] if runs => {
-                let (often, sum) = (how_often(rhythm), yuan(fen));
+                let (often, sum) = (how_often(rhythm), chinese_yuan(fen));
                 let (later, may) = if is_first { ("", "可以") } else { ("以后", "") };
                 paper.say(format!("{whom}{later}{often}{may}领{sum}。"));
                 paper.say(format!("从{}开始。", month(from)));
@@ -123,7 +124,7 @@ impl<'a> Award<'a> {
         for (sign, verb) in [(1, "补发"), (-1, "核减")] {
             let part: Vec<_> = changes.iter().filter(|(_, fen)| fen.signum() == sign).collect();
             if let Some((first, last)) = part.first().zip(part.last()) {
-                let sum = yuan(part.iter().map(|(_, fen)| fen.abs()).sum());
+                let sum = chinese_yuan(part.iter().map(|(_, fen)| fen.abs()).sum());
                 paper.say(format!("{}，共{verb}{sum}。", span(first.0, Some(last.0))));
             }
         }

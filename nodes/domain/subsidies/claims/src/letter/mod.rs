@@ -8,13 +8,14 @@ pub(crate) mod award;
 use crate::assessor::{Answer, Beside, Outcome, Reason};
 use crate::calendar::Calendar;
 use crate::claim::{Claim, Effect};
-use crate::deadlines::{Deadlines, Term};
+use crate::deadlines::Term;
 use crate::desk::MACHINE;
 use crate::owed::Recovered;
-use crate::paper::{Paper, yuan};
+use crate::paper::Paper;
 use award::{Award, amount, span};
 use ledger::BenefitRecord;
 use policies::{Date, Ground, Month, Workings, cite};
+use schema::money::chinese_yuan;
 use std::collections::BTreeMap;
 
 /// Who writes, and who answers the telephone.
@@ -95,7 +96,7 @@ impl Letter<'_> {
         format!("文号：〔{year}〕{number}号（决定编号：{id}）")
     }
 
-    pub fn write(&self, deadlines: &Deadlines, calendar: &Calendar) -> Paper {
+    pub fn write(&self, calendar: &Calendar) -> Paper {
         let mut paper = Paper::new(&format!("{}决定书", self.policy));
         paper.say(self.number());
         paper.say(format!("{}：", self.to));
@@ -119,7 +120,7 @@ impl Letter<'_> {
         }
         paper.say(format!("决定日期：{}。", day(self.decided)));
         paper.heading("不同意怎么办");
-        self.objection(deadlines, calendar, &mut paper);
+        self.objection(calendar, &mut paper);
         self.office.sign(&mut paper);
         paper
     }
@@ -201,9 +202,10 @@ impl Letter<'_> {
             }
             Some(Effect::Overturn) => ("您的异议成立。".into(), vec!["原来的决定作废。".into()]),
             Some(Effect::Uphold) => ("您的异议没有成立。".into(), vec!["原来的决定不变。".into()]),
-            Some(Effect::Recover) => {
-                (format!("有{}多发了，需要退回。", yuan(record.amount_fen)), self.repayments())
-            }
+            Some(Effect::Recover) => (
+                format!("有{}多发了，需要退回。", chinese_yuan(record.amount_fen)),
+                self.repayments(),
+            ),
             _ => (format!("{whom}的{policy}有变化。"), Vec::new()),
         };
         for sentence in std::iter::once(first).chain(more) {
@@ -221,7 +223,7 @@ impl Letter<'_> {
             format!(
                 "{months}：{}退回{}。",
                 if run.len() > 1 { "每月" } else { "" },
-                yuan(run[0].fen)
+                chinese_yuan(run[0].fen)
             )
         })
         .collect()
@@ -246,7 +248,10 @@ impl Letter<'_> {
             Outcome::Partial(_) => None,
         };
         if by_policy != Some(self.record.amount_fen) {
-            paper.say(format!("{}由决定人另行核定，理由见下。", yuan(self.record.amount_fen)));
+            paper.say(format!(
+                "{}由决定人另行核定，理由见下。",
+                chinese_yuan(self.record.amount_fen)
+            ));
         }
     }
 
@@ -326,16 +331,15 @@ impl Letter<'_> {
     }
 
     /// Time runs from the proved delivery. Before it, the letter says what holds if it arrives at once.
-    fn objection(&self, deadlines: &Deadlines, calendar: &Calendar, paper: &mut Paper) {
-        let policy = &self.record.policy_id;
-        let days = deadlines.days(Term::Objection, policy);
+    fn objection(&self, calendar: &Calendar, paper: &mut Paper) {
+        let days = Term::Objection.days();
         // Administrative Reconsideration Law (2023), article 20: the right, the authority and the period.
         paper.say(format!("您可以向{}申请行政复议。", self.office.authority));
         paper.say(format!("收到信后，有{days}天时间。"));
         let delivered =
             self.claim.delivered.filter(|_| self.claim.decision == self.record.decision_id);
         let since = delivered.unwrap_or(self.decided);
-        let last = deadlines.of(Term::Objection, policy, since, calendar);
+        let last = Term::Objection.deadline(since, calendar);
         if delivered.is_none() {
             paper.say(format!("如果{}收到，", day(since)));
         }

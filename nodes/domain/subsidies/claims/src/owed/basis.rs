@@ -13,10 +13,10 @@ pub struct Bases {
     /// The month in which the calculation replaced the monthly lists.
     #[serde(with = "stored::some_month")]
     pub(super) since: Option<Month>,
+    #[serde(with = "schema::positional")]
     pub(super) by_claim: OrdMap<String, Arc<Basis>>,
-    /// The grants whose applicant nobody chose, since they succeeded somebody who died or left. It is stored in a
-    /// section of its own.
-    #[serde(skip)]
+    /// The grants whose applicant nobody chose, since they succeeded somebody who died or left.
+    #[serde(default, with = "schema::added")]
     pub succeeded: imbl::OrdSet<String>,
 }
 

@@ -8,17 +8,19 @@ use super::{Context, Ground, REVIEWED_MONTHS, Whereabouts};
 use crate::claim::{Act, Claim, Effect, Rate, Rhythm, State};
 use crate::decide::{first_allowed, nothing_due};
 use crate::desk::{Decided, Desk};
+use crate::messages;
 use crate::room::Claims;
 use crate::step::{ClaimStep, Grant, Said};
 use policies::Month;
-use schema::Refusal;
+use policies::messages::no_policy_version;
+use schema::{Refusal, Text};
 use std::sync::Arc;
 
 /// How many months ahead a grant that is taken over may begin.
 const AHEAD_MONTHS: i32 = 12;
 
-fn cannot<T>(message: String) -> Result<T, Refusal> {
-    Err(Refusal::Precondition(message))
+fn cannot<T>(message: impl Into<Text>) -> Result<T, Refusal> {
+    Err(Refusal::precondition(message))
 }
 
 /// Returns false for a step that is none of these, and while the monthly lists are in use.
@@ -111,9 +113,7 @@ fn opening(
     let (now, allowed) = (context.today.month(), first_allowed(claim, said, desk)?);
     let (earliest, latest) = (now.plus(-REVIEWED_MONTHS), now.plus(AHEAD_MONTHS));
     if let Some(from) = from.filter(|from| !(earliest..=latest).contains(from)) {
-        return Err(Refusal::Invalid(format!(
-            "a grant begins between {earliest} and {latest}, not in {from}"
-        )));
+        return Err(Refusal::invalid(messages::grant_start_invalid(earliest, latest, from)));
     }
     let allowed = account.arrivals(&claim.resident).map(|it| it.1).fold(allowed, Month::max);
     let mut first = from.unwrap_or(allowed);
@@ -122,10 +122,7 @@ fn opening(
         let Some(last) = last_taken(&other, applicant) else { continue };
         if last == policies::Date::LAST.month() {
             let (resident, id) = (&other.claim.resident, &other.claim.id);
-            return cannot(format!(
-                "{resident} is paid by application {id}, not by {}: change that one",
-                claim.id
-            ));
+            return cannot(messages::paid_by_other_claim(resident, id, &claim.id));
         }
         first = first.max(last.plus(1));
     }
@@ -169,15 +166,13 @@ impl Decision<'_, '_, '_> {
             (policy_rates(self.claim, amounts), asked)
         };
         let Some(assessment) = account.assess_rates(asked, &self.desk.beside, &rates) else {
-            return cannot(format!("no version of policy {} governs {asked}", self.claim.policy));
+            return cannot(no_policy_version(format!("policy {}", self.claim.policy), asked));
         };
         let Some(begins) = rates.first().map(|rate| rate.from) else {
             return cannot(nothing_due(self.claim, asked, &assessment.answer));
         };
         if grant.until.is_some_and(|until| until < begins) {
-            return Err(Refusal::Invalid(format!(
-                "the grant begins with {begins}: it cannot end before"
-            )));
+            return Err(Refusal::invalid(messages::before_grant(begins, "it cannot end before")));
         }
         let until = if self.claim.rhythm == Rhythm::Once { Some(begins) } else { grant.until };
         let fen = rates.iter().rfind(|rate| rate.from <= asked).map_or(0, |rate| rate.fen);
@@ -205,10 +200,7 @@ impl Decision<'_, '_, '_> {
     fn check_payable(&self, grant: &Act, first: Month, last: Month) -> Result<(), Refusal> {
         let Account { claim, context, .. } = *self.account;
         if first.up_to(last).all(|month| self.account.beneficiary(month).person.is_none()) {
-            return cannot(format!(
-                "{} has died or moved away: nothing is due from {first} on",
-                claim.resident
-            ));
+            return cannot(messages::nothing_due(&claim.resident, first));
         }
         // A one-off payment can be funeral aid.
         if let Whereabouts::Dead(day) | Whereabouts::Away(day) =
@@ -217,10 +209,7 @@ impl Decision<'_, '_, '_> {
             && claim.rhythm != Rhythm::Once
             && self.account.beneficiary(claim.applied.month()).person.is_none()
         {
-            return cannot(format!(
-                "{} died or moved away on {day}, before the application of {}",
-                claim.resident, claim.applied
-            ));
+            return cannot(messages::departed_before_claim(&claim.resident, day, claim.applied));
         }
         let granted = Claim { acts: vec![grant.clone()], ..claim.clone() };
         let Some(account) = Account::of(context, &granted) else { return Ok(()) };
@@ -229,10 +218,7 @@ impl Decision<'_, '_, '_> {
             settle(&account, &rivals, month, View::Policy).due.ground == Ground::Excluded
         }) {
             let others = account.policy.not_with().join(" or ");
-            return cannot(format!(
-                "{} is not paid together with {others}: stop that grant first",
-                claim.policy
-            ));
+            return cannot(messages::benefits_exclusive(&claim.policy, others));
         }
         Ok(())
     }
@@ -263,13 +249,13 @@ impl Decision<'_, '_, '_> {
         let (Some(&(from, _)), Some(&(month, fen))) = (amounts.first(), amounts.last()) else {
             let is_granted = !matches!(self.claim.state, State::Waiting | State::Refused);
             let cause = if rows.last().is_some_and(|it| it.due.ground == Ground::FactsMissing) {
-                "lacks facts for the policy's amount: add them, or decide `change` or `stop`"
+                messages::amount_unknown(id)
             } else if is_granted {
-                "has the policy's amounts already"
+                messages::amounts_unchanged(id)
             } else {
-                "is not granted"
+                messages::claim_not_granted(id)
             };
-            return cannot(format!("application {id} {cause}"));
+            return cannot(cause);
         };
         let (rates, listed) = (policy_rates(self.claim, amounts), self.desk.list);
         let (effect, assessment) =
@@ -288,10 +274,10 @@ impl Decision<'_, '_, '_> {
     fn name_applicant(&mut self, resident: &str) -> Result<(), Refusal> {
         let (account, id) = (self.account, &self.account.claim.id);
         let (Some(household), Some(start)) = (&account.household, account.start()) else {
-            return cannot(format!("application {id} is not the grant of a household"));
+            return cannot(messages::claim_not_of_household(id));
         };
         if resident == self.claim.resident {
-            return cannot(format!("{resident} is the applicant of {id} already"));
+            return cannot(messages::applicant_unchanged(resident, id));
         }
         let taken = account
             .payments
@@ -308,15 +294,10 @@ impl Decision<'_, '_, '_> {
         };
         let newest = first.max(self.desk.today.month());
         let Some(from) = first.up_to(newest).find(is_member).filter(|_| is_member(&newest)) else {
-            return cannot(format!(
-                "{resident} is not a member of household {household} in {newest}"
-            ));
+            return cannot(messages::applicant_not_member(resident, household, newest));
         };
         if !can_take_over(account, resident, from) {
-            return cannot(format!(
-                "{resident} has another grant of {} for {from}",
-                self.claim.policy
-            ));
+            return cannot(messages::applicant_has_grant(resident, &self.claim.policy, from));
         }
         let resident = std::mem::replace(&mut self.claim.resident, resident.to_owned());
         self.basis.former.push(FormerApplicant { resident, last: from.plus(-1) });

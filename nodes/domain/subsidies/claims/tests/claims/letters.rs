@@ -1,9 +1,7 @@
 //! What people read: a letter for each decision, and a statement for a household.
 
 use crate::district::{District, OLD_AGE, month, said};
-use claims::{
-    Calendar, ClaimStep, Could, Deadlines, Grant, Letter, Member, Office, Paid, Paper, statement,
-};
+use claims::{Calendar, ClaimStep, Could, Grant, Letter, Member, Office, Paid, Paper, statement};
 use policies::{Date, Ground, Workings};
 
 fn office() -> Office {
@@ -43,7 +41,7 @@ fn letter_with(district: &District, claim: &str, policy: &str, grounds: &[Ground
         names: &std::collections::BTreeMap::new(),
         office: &office(),
     };
-    letter.write(Deadlines::shipped(), Calendar::shipped())
+    letter.write(Calendar::shipped())
 }
 
 #[test]

@@ -16,7 +16,8 @@ fn restored(district: &District) -> District {
     fn again<T: serde::Serialize + serde::de::DeserializeOwned>(stored: &T) -> T {
         postcard::from_bytes(&postcard::to_vec(stored).unwrap()).unwrap()
     }
-    let claims = again(&district.claims).with_lists(again(district.claims.lists()));
+    let mut claims = again(&district.claims);
+    claims.lists = again(&district.claims.lists);
     District { claims, ..district.fork() }
 }
 

@@ -1,9 +1,9 @@
 //! A bank's answer is read by a mapping, and never guessed.
 
-use payouts::{AnswerFault, AnswerForm, BankLine, Word};
+use payouts::{AnswerForm, BankLine, Word};
 
 /// Cells are separated by commas, and a semicolon stands for a comma within a cell.
-fn read_by(form: &AnswerForm, text: &str) -> Result<Vec<BankLine>, AnswerFault> {
+fn read_by(form: &AnswerForm, text: &str) -> Result<Vec<BankLine>, schema::Text> {
     let cells = |line: &str| line.split(',').map(|it| it.replace(';', ",")).collect::<Vec<_>>();
     form.read_rows("m3", (1..).zip(text.lines().map(cells)))
 }
@@ -33,13 +33,17 @@ fn a_line_that_is_not_understood_is_named() {
         let text = format!("流水号,金额,状态,原因\nm3-000001,1.00,成功,\n\n{line}\n");
         read_by(&AnswerForm::default(), &text).unwrap_err().to_string()
     };
-    assert_eq!(read("m3-000002,1.00,也许,"), "line 4: the mapping has no state \"也许\"");
+    assert_eq!(
+        read("m3-000002,1.00,也许,"),
+        "line 4: the mapping has no state \"也许\": add --answer HEADING:WORD=成功, 失败 or 处理中"
+    );
     assert_eq!(read("m4-000002,1.00,成功,"), "line 4: \"m4-000002\" is no line of batch m3");
     assert_eq!(read("m3-+2,1.00,成功,"), "line 4: \"m3-+2\" is no line of batch m3");
     assert_eq!(read("m3-000002,1.005,成功,"), "line 4: \"1.005\" is no amount");
     let other = AnswerForm { state: "结果".to_owned(), ..AnswerForm::default() };
-    let said = read_by(&other, "流水号,金额,状态,原因\n").unwrap_err().to_string();
-    assert_eq!(said, "the first line has no column \"结果\"");
+    let said = read_by(&other, "流水号,金额,状态,原因\n").unwrap_err();
+    assert_eq!(said.code(), Some("bank_column_missing"));
+    assert_eq!(said.fields(), ["结果"]);
 }
 
 const WITH_TOTALS: &str =

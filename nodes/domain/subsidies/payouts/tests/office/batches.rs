@@ -1,9 +1,9 @@
 //! The way of a batch, and what is refused on it.
 
-use crate::desk::{Desk, due, month, paid, returned};
+use crate::desk::{Desk, due, month, paid, restored, returned};
 use payouts::{
-    ANSWERS_MAX, Account, BatchState, Book, Books, Column, Difference, Done, Due, Field, Form,
-    Kept, Leg, Part, PayoutStep, Payouts, RETURN_MONTHS, Standing, Tally, Word,
+    ANSWERS_MAX, Account, BatchState, Book, Books, Column, Difference, Done, Due, Field, Form, Leg,
+    Part, PayoutStep, Payouts, RETURN_MONTHS, Standing, Tally, Word,
 };
 use schema::Refusal;
 
@@ -321,10 +321,7 @@ fn what_comes_back_after_a_batch_was_closed_is_paid_again_once() {
     assert_eq!((answered.taken, answered.known, answered.odd.len()), (0, 1, 3));
     let (paid_before, budget) = (desk.balance(&Account::Paid), desk.budget());
     // Another node goes on with what a snapshot has.
-    let kept = postcard::to_vec(&(&desk.payouts, desk.payouts.kept())).unwrap();
-    let (mut payouts, kept): (Payouts, Kept) = postcard::from_bytes(&kept).unwrap();
-    payouts.extension = desk.payouts.extension.clone();
-    desk.payouts = payouts.with_kept(kept);
+    desk.payouts = restored(&desk.payouts);
     desk.changes.take();
     for taken in [1, 0] {
         let late = vec![paid(1, 5_000), returned(3, 5_000), returned(3, 5_000)];

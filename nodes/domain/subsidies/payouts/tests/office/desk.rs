@@ -15,9 +15,16 @@ pub(crate) struct Desk {
 impl Default for Desk {
     fn default() -> Self {
         let mut payouts = Payouts::default();
-        payouts.extend();
+        payouts.upgrade();
         Self { payouts, changes: Changes::default(), index: 0 }
     }
+}
+
+/// Another leader, with the state out of its own snapshot.
+pub(crate) fn restored(payouts: &Payouts) -> Payouts {
+    let back: Payouts = rmp_serde::from_slice(&rmp_serde::to_vec_named(payouts).unwrap()).unwrap();
+    assert_eq!(&back, payouts);
+    back
 }
 
 pub(crate) fn month(text: &str) -> Month {

@@ -1,6 +1,6 @@
 //! Leaders die, proposals come twice, replies are lost: everybody is paid once.
 
-use crate::desk::{Desk, due, month, paid, returned};
+use crate::desk::{Desk, due, month, paid, restored, returned};
 use payouts::{
     Account, BankLine, Book, Books, Due, Form, Leg, Month, Part, PayoutStep, Payouts, Standing,
     Tally, Word,
@@ -56,15 +56,6 @@ impl Bank {
         }
         tally
     }
-}
-
-/// Another leader, with the state out of its own snapshot.
-fn restored(payouts: &Payouts) -> Payouts {
-    let bytes = postcard::to_vec(payouts).unwrap();
-    let mut back: Payouts = postcard::from_bytes(&bytes).unwrap();
-    back.extension = payouts.extension.clone();
-    assert_eq!(postcard::to_vec(&back).unwrap(), bytes);
-    back
 }
 
 /// The file of a batch, written by two leaders in turn that die at these lines.

@@ -52,7 +52,7 @@ fn lines_accounts_and_cover_agree_after_any_steps() {
         desk.fund("old_age", 2027, 1_000_000);
         desk.sent("b0", march, [due("a", march, 100)]);
         desk.draft("b1", march, [due("b", march, 100), due("c", march, 100)]).unwrap();
-        desk.payouts.extend();
+        desk.payouts.upgrade();
         for turn in 0..150 {
             let batch = format!("b{}", turn / 15 + random.random_range(0..3));
             let [policy, resident, actor, reason] =

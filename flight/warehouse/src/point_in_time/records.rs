@@ -1,0 +1,86 @@
+//! Records in SQL: each selection becomes readings of its own kind, beside those of sensors.
+
+use std::fmt::Write as _;
+
+use schema::selection::{Condition, Operand};
+use schema::{Selection, category, composite_key};
+
+use super::text;
+
+pub(super) const SENSOR_EVENTS: &str = "hearth.civil.sensor_event";
+
+/// A table of events, with the readings of these selections added.
+pub(super) fn beside<'a>(
+    events: &str,
+    selections: impl IntoIterator<Item = &'a Selection>,
+) -> String {
+    let mut selections: Vec<_> = selections.into_iter().collect();
+    selections.sort_by_key(|it| it.kind());
+    selections.dedup();
+    if selections.is_empty() {
+        return events.to_owned();
+    }
+    let mut sql = format!(
+        "(SELECT device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index FROM {events}"
+    );
+    for selection in selections {
+        let _ = write!(sql, "\nUNION ALL {}", readings(selection, "", "hearth.civil.event_record"));
+    }
+    sql + ")"
+}
+
+/// Every version of the events and of the readings of these selections. `gone_us` is when a correction ended it, as of
+/// a log index.
+pub(super) fn versions(selections: &[&Selection], through: Option<u64>) -> String {
+    let (never, mut selections) = (i64::MAX, selections.to_vec());
+    selections.sort_by_key(|it| it.kind());
+    selections.dedup();
+    let columns = "device_id, dwelling_id, kind, ts, recv_ts, value, quality, log_index";
+    let ended = format!(
+        "(SELECT device_id, dwelling_id, kind, ts, event_recv_ts AS recv_ts, value, quality, fields, \
+         event_index AS log_index, if(c.log_index <= {}, epoch_us(c.recv_ts), {never}) AS gone_us \
+         FROM hearth.civil.event_correction AS c)",
+        through.unwrap_or(never.unsigned_abs())
+    );
+    let mut sql = format!(
+        "(SELECT {columns}, {never} AS gone_us FROM {}\n\
+         UNION ALL SELECT {columns}, gone_us FROM {ended} WHERE device_id IS NOT NULL",
+        beside(SENSOR_EVENTS, selections.iter().copied())
+    );
+    for selection in selections {
+        let _ = write!(sql, "\nUNION ALL {}", readings(selection, ", gone_us", &ended));
+    }
+    sql + ")"
+}
+
+fn field(name: &str) -> String {
+    format!("(fields->>{})", text(name))
+}
+
+/// [`Selection::read`] of every record of a table, and `more` of its columns. Other kinds may have a text of the same name, so no cast may fail.
+fn readings(selection: &Selection, more: &str, table: &str) -> String {
+    let number = |name: &str| format!("TRY_CAST({} AS DOUBLE)", field(name));
+    let key = composite_key::join_sql(&selection.key_fields().map(field).collect::<Vec<_>>());
+    let mut tests = format!("kind = {} AND {key} IS NOT NULL", text(&selection.record));
+    for Condition { field: name, operator, operand } in &selection.conditions {
+        let _ = match operand {
+            Operand::Number(it) => {
+                write!(tests, " AND {} {operator} '{it:?}'::DOUBLE", number(name))
+            }
+            Operand::Text(it) => write!(tests, " AND {} {operator} {}", field(name), text(it)),
+        };
+    }
+    let value = selection.of.as_deref().map_or_else(
+        || "1::DOUBLE".to_owned(),
+        |of| {
+            let _ = write!(tests, " AND {} IS NOT NULL", field(of));
+            let code = category::code_sql(&field(of));
+            format!("if(json_type(fields, {}) = 'VARCHAR', {code}, {})", text(of), number(of))
+        },
+    );
+    format!(
+        "SELECT {key}, NULL, {}, least(ts, recv_ts), recv_ts, {value}, 'good', log_index{more} \
+         FROM {table} WHERE {tests}",
+        text(selection.kind())
+    )
+}

@@ -1,3 +1,0 @@
-import { translator } from "../../ui/sentences";
-
-export const { say, refuse } = translator("subsidies");
