@@ -107,7 +107,15 @@ async fn install(client: &Client, versions: &[Files]) -> anyhow::Result<()> {
 /// A push validates the package anew, which would be most of the time of a restart.
 async fn push_unless_approved(client: &Client, package: &Package) -> anyhow::Result<ModelVersion> {
     let digest = Sha256::digest(package.to_bytes()).to_vec();
-    let known = versions(client, "").await?.into_iter().find(|it| it.package_sha256 == digest);
+    let (Manifest { name, version, .. }, model) = (package.manifest(), package.digests().model);
+    // An earlier program may have pushed the version with another card.
+    let is_same = |it: &ModelVersion| {
+        it.package_sha256 == digest
+            || (it.author == AUTHOR
+                && (&it.name, &it.version) == (name, version)
+                && schema::hex::encode(&it.model_sha256) == model)
+    };
+    let known = versions(client, "").await?.into_iter().find(is_same);
     match known.filter(|it| matches!(it.state.as_str(), "approved" | "active")) {
         Some(known) => Ok(known),
         None => push(client, package, AUTHOR).await,

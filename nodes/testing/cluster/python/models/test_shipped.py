@@ -1,6 +1,7 @@
 """The models that come with the program, in a local cluster that an older program has left."""
 
 import json
+import shutil
 
 import conftest
 import pytest
@@ -45,3 +46,13 @@ def test_a_newer_version_takes_over_unless_somebody_has_decided(start):
     assert states(address) == {"1": "approved", "2": "approved", "3": "approved", "4": "active"}
     model(address, "activate", "fall_risk", "1", "--actor", "wang")
     assert states(start()) == {"1": "active", "2": "approved", "3": "approved", "4": "approved"}
+
+
+def test_a_version_whose_card_was_corrected_is_still_the_shipped_one(start, tmp_path):
+    package = shutil.copytree(REPOSITORY / "models/zoo/activity_2", tmp_path / "activity")
+    (package / "card.md").write_text("# activity 2\n\nA wrong figure.\n", encoding="utf-8")
+    address = start("--bare")
+    model(address, "push", package, "--author", "hearth")
+    model(address, "approve", "activity", "2", "--actor", "hearth")
+    listed = model(start(), "list")
+    assert [(each["version"], each["state"]) for each in listed if each["model"] == "activity"] == [("2", "active")]
