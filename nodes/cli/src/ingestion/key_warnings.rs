@@ -10,12 +10,12 @@ use tonic::Code;
 
 pub(crate) struct KeyWarnings {
     pub(crate) checks: KeyChecks,
-    is_unsupported: bool,
+    is_denied: bool,
 }
 
 impl KeyWarnings {
     pub(crate) fn new(table: &'static Table, unit: &'static str) -> Self {
-        Self { checks: KeyChecks::new(table, unit), is_unsupported: false }
+        Self { checks: KeyChecks::new(table, unit), is_denied: false }
     }
 
     /// Asks the cluster for the references of the rows that were added since the last call.
@@ -33,7 +33,7 @@ impl KeyWarnings {
             match Box::pin(answer).await {
                 Ok(answer) => reference.resolve(answer.keys),
                 Err(ClientError::Refused(status)) if status.code() == Code::PermissionDenied => {
-                    self.is_unsupported = true;
+                    self.is_denied = true;
                     reference.resolve(Vec::new());
                 }
                 Err(error) => return Err(error.into()),
@@ -46,8 +46,8 @@ impl KeyWarnings {
         for warning in self.checks.warnings() {
             eprintln!("{}: {warning}", file.display());
         }
-        if self.is_unsupported {
-            let reason = "that needs the right send_rows, and nodes of this release";
+        if self.is_denied {
+            let reason = "that needs the right send_rows";
             eprintln!("{}: references were not checked: {reason}", file.display());
         }
     }
