@@ -7,7 +7,9 @@ use crate::manifest::{BackupName, FORMAT, Manifest, Piece};
 use crate::repository::{DATA, Repository};
 use arrow::array::RecordBatch;
 use arrow::ipc::writer::StreamWriter;
-use replica::backup::{BackupError, IndexRanges, capture, collect_range, majority_digest};
+use replica::backup::{
+    BackupError, IndexRanges, RangeRows, capture, collect_range, majority_digest,
+};
 use replica::{StateCopy, is_history_of_the_log};
 use schema::lake::{LakeFile, SEALED_TABLE};
 use schema::table::Table;
@@ -143,21 +145,26 @@ impl Node {
         recorded.ok_or_else(|| retry("the warehouse is far behind"))?;
         let mut pieces = Vec::new();
         for table in civil::TABLES.iter().filter(|table| is_history_of_the_log(table)) {
-            let (mut ranges, mut batches) = (IndexRanges::new(after, through), Vec::new());
+            let mut ranges = IndexRanges::new(table, after, through);
+            let (mut batches, mut rows) = (Vec::new(), 0);
             while let Some((from, to)) = ranges.current() {
-                batches.extend(ranges.advance(self.read_rows(table, from, to)?));
-                let rows: usize = batches.iter().map(RecordBatch::num_rows).sum();
-                if rows >= ROWS_PER_PIECE || (rows > 0 && ranges.current().is_none()) {
-                    let stream = encode(&std::mem::take(&mut batches));
-                    let object = upload.put(&stream.map_err(warehouse::Error::from)?)?;
-                    pieces.push(Piece { table: table.name.to_owned(), rows: rows as u64, object });
+                for batch in ranges.advance(self.read_rows(table, from, to)?) {
+                    rows += batch.num_rows();
+                    batches.push(batch);
+                    if rows >= ROWS_PER_PIECE {
+                        pieces.push(put_piece(upload, table, &std::mem::take(&mut batches))?);
+                        rows = 0;
+                    }
                 }
+            }
+            if rows > 0 {
+                pieces.push(put_piece(upload, table, &batches)?);
             }
         }
         Ok(pieces)
     }
 
-    fn read_rows(&self, table: &Table, from: u64, to: u64) -> Result<Option<Vec<RecordBatch>>> {
+    fn read_rows(&self, table: &Table, from: u64, to: u64) -> Result<RangeRows> {
         let warehouse = self.replica.warehouse();
         Ok(self.wait(async {
             let rows = if table.name == SEALED_TABLE {
@@ -195,6 +202,12 @@ impl Node {
         }
         Ok(copied)
     }
+}
+
+fn put_piece(upload: &mut Upload<'_>, table: &Table, batches: &[RecordBatch]) -> Result<Piece> {
+    let rows: usize = batches.iter().map(RecordBatch::num_rows).sum();
+    let object = upload.put(&encode(batches).map_err(warehouse::Error::from)?)?;
+    Ok(Piece { table: table.name.to_owned(), rows: rows as u64, object })
 }
 
 fn encode(batches: &[RecordBatch]) -> Result<Vec<u8>, arrow::error::ArrowError> {

@@ -32,7 +32,7 @@ pub use capture::{capture, list_backup, majority_digest};
 pub use draft::{Draft, DraftFile};
 pub use error::BackupError;
 pub use manifest::{FileEntry, Manifest, STATE_FILE};
-pub use ranges::{IndexRanges, collect_range};
+pub use ranges::{IndexRanges, RangeRows, collect_range};
 pub use restore::{
     BACKUP_COPY, Claimed, Contents, STATEMENT_FILE, Source, Target, amend, is_being_restored,
     read_backup, record_current, refuse_unfinished,

@@ -1,9 +1,9 @@
 //! The history of the warehouse, from a node's Flight port or a stopped node's folder into Parquet files.
 
-use arrow::array::RecordBatch;
 use client::login::Login;
+use futures::StreamExt as _;
 use replica::backup::{
-    BackupError, Draft, FileEntry, IndexRanges, Progress, RowsFile, Tail, collect_range,
+    BackupError, Draft, FileEntry, IndexRanges, Progress, RangeRows, RowsFile, Tail, collect_range,
 };
 use replica::is_history_of_the_log;
 use schema::civil;
@@ -25,21 +25,26 @@ impl Source<'_> {
         table: &Table,
         after: u64,
         through: u64,
-    ) -> Result<Answer, BackupError> {
+    ) -> Result<RangeRows, BackupError> {
         let (own, tail) = match self {
             Self::Nodes(nodes) => return nodes.rows(table, after, through).await,
             Self::Stopped(own, tail) => (*own, *tail),
         };
         let split = tail.after.clamp(after, through);
-        let mut batches = Vec::new();
+        let (mut batches, mut bytes) = (Vec::new(), 0);
         for (warehouse, from, to) in [(own, after, split), (&tail.warehouse, split, through)] {
             if from < to {
                 let rows = export_history(warehouse, table, from, to).await?;
-                let Some(rows) = collect_range(rows, to - from).await? else { return Ok(None) };
-                batches.extend(rows);
+                match collect_range(rows, to - from).await? {
+                    RangeRows::Whole { batches: more, bytes: added } => {
+                        batches.extend(more);
+                        bytes += added;
+                    }
+                    answer @ RangeRows::TooLarge { .. } => return Ok(answer),
+                }
             }
         }
-        Ok(Some(batches))
+        Ok(RangeRows::Whole { batches, bytes })
     }
 }
 
@@ -49,9 +54,6 @@ pub(super) struct Nodes {
     login: Login,
     client: Option<flight_client::Client>,
 }
-
-/// Rows of `after < log index <= through`, or nothing where they are too many at once.
-type Answer = Option<Vec<RecordBatch>>;
 
 impl Nodes {
     pub(super) fn new(mut addresses: Vec<String>, login: &Login) -> Self {
@@ -67,7 +69,7 @@ impl Nodes {
         table: &Table,
         after: u64,
         through: u64,
-    ) -> Result<Answer, BackupError> {
+    ) -> Result<RangeRows, BackupError> {
         let mut last = None;
         for _ in 0..=self.addresses.len() {
             match self.ask(table, after, through).await {
@@ -99,7 +101,7 @@ impl Nodes {
         table: &Table,
         after: u64,
         through: u64,
-    ) -> Result<Answer, warehouse::Error> {
+    ) -> Result<RangeRows, warehouse::Error> {
         let client = match &mut self.client {
             Some(client) => client,
             none => {
@@ -108,9 +110,8 @@ impl Nodes {
             }
         };
         let rows = client.history(table.name, after, through).await?;
-        let Some(batches) = collect_range(rows, through - after).await? else { return Ok(None) };
-        let whole = batches.into_iter().map(|batch| with_added_columns(table, batch));
-        whole.collect::<Result<Vec<_>, _>>().map(Some)
+        let rows = rows.map(|batch| with_added_columns(table, batch?));
+        collect_range(rows, through - after).await
     }
 }
 
@@ -138,7 +139,7 @@ async fn copy_table(
     progress: &Progress,
     files: &mut Vec<FileEntry>,
 ) -> Result<(), BackupError> {
-    let mut ranges = IndexRanges::new(0, through);
+    let mut ranges = IndexRanges::new(table, 0, through);
     let mut open: Option<RowsFile> = None;
     let mut number = 0;
     while let Some((done, next)) = ranges.current() {
