@@ -96,7 +96,7 @@ pub(super) fn encoded(
     let messages = FlightDataEncoderBuilder::new()
         .with_schema(schema)
         .with_max_flight_data_size(MESSAGE_BYTES_AIM)
-        .build(batches.map(move |batch| Ok(super::null_slots::cleared(&batch.map_err(failed)?)?)))
+        .build(batches.map(move |batch| Ok(warehouse::clear_null_slots(&batch.map_err(failed)?)?)))
         .map_err(Status::from);
     Response::new(messages.boxed())
 }

@@ -26,7 +26,6 @@ mod keys;
 mod known;
 mod listing;
 mod lists;
-mod null_slots;
 mod online;
 mod operation;
 mod pivot;

@@ -18,6 +18,7 @@ mod history;
 mod live;
 pub mod messages;
 mod named;
+mod null_slots;
 mod online;
 mod point_in_time;
 mod portrait;
@@ -58,6 +59,7 @@ pub use named::listed::{
 };
 pub use named::{Argument, Change, Definition, IfThere, Names, with_arguments, write_out};
 pub use named::{ColumnRole, METRICS, MeasureColumn, Template, for_columns, for_rows, wants_rows};
+pub use null_slots::clear_null_slots;
 pub use online::{
     CLOCK_KEY, Online, OnlineRow, VIEW_KEY, online_batch, online_rows, online_schema, status_code,
 };

@@ -3,7 +3,7 @@
 use super::error::BackupError;
 use super::manifest::{FileEntry, MANIFEST_FILE, STATE_FILE};
 use super::sealed::{self, context};
-use super::sums::{Summing, Sums};
+use super::sums::Summing;
 use encryption::{Keyring, Writer, private_file, private_folder};
 use std::ffi::OsString;
 use std::fs::{File, TryLockError};
@@ -64,7 +64,7 @@ impl Draft {
         Ok(draft)
     }
 
-    pub fn is_sealed(&self) -> bool {
+    fn is_sealed(&self) -> bool {
         self.keyring.is_some()
     }
 
@@ -116,16 +116,6 @@ impl Draft {
         let file = file.and_then(|file| Writer::new(file, self.keyring.as_ref(), &context(&name)));
         let file = file.map_err(BackupError::io(&path))?;
         Ok(DraftFile { name, place, path, file, summing: Summing::default() })
-    }
-
-    /// Takes in a file that somebody else has written below this folder, as it is.
-    pub fn adopt(&self, name: String) -> Result<FileEntry, BackupError> {
-        let path = self.dir.join(&name);
-        let sums = File::open(&path).and_then(|file| {
-            file.sync_all()?;
-            Sums::of(file)
-        });
-        Ok(FileEntry::new(name, sums.map_err(BackupError::io(&path))?))
     }
 
     /// Writes the manifest, makes everything durable and gives the folder its name.

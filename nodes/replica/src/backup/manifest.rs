@@ -14,8 +14,10 @@ use std::path::{Component, Path, PathBuf};
 pub(crate) const MANIFEST_FILE: &str = "backup.json";
 pub const STATE_FILE: &str = "state";
 const FORMAT: u32 = 1;
+/// That of a backup whose history is Arrow and not sealed. A program that knows only up to 2 expects Parquet there.
+const OPEN_ARROW_FORMAT: u32 = 3;
 /// A program refuses a backup whose format is larger.
-const FORMAT_MAX: u32 = sealed::FORMAT;
+const FORMAT_MAX: u32 = OPEN_ARROW_FORMAT;
 /// A terabyte of history has a manifest of about 12 MiB.
 pub(super) const MANIFEST_BYTES_MAX: u64 = 256 << 20;
 
@@ -180,8 +182,8 @@ impl Manifest {
     fn parse(file: &Path, bytes: &[u8]) -> Result<Self, BackupError> {
         let known: Result<Self, _> = serde_json::from_slice(bytes);
         match (&known, serde_json::from_slice::<Format>(bytes)) {
-            (Ok(known), _) if known.format <= FORMAT => {}
-            (_, Ok(Format { format })) if format > FORMAT => {
+            (Ok(known), _) if known.format <= FORMAT_MAX => {}
+            (_, Ok(Format { format })) if format > FORMAT_MAX => {
                 return Err(BackupError::Refused(format!(
                     "{} has format {format}, this program knows up to {FORMAT_MAX}; use a newer program",
                     file.display()
@@ -213,8 +215,9 @@ impl Manifest {
 
     /// A manifest that says everything but its own checksum.
     pub fn of(head: proto::hearth::BackupHead, files: Vec<FileEntry>) -> Self {
+        let has_open_rows = files.iter().any(|file| file.rows > 0 && file.place.is_empty());
         Self {
-            format: FORMAT,
+            format: if has_open_rows { OPEN_ARROW_FORMAT } else { FORMAT },
             program: head.version,
             cluster: head.cluster_id,
             group: head.group,
@@ -307,7 +310,7 @@ mod tests {
 
     #[test]
     fn a_newer_format_is_refused_whatever_else_it_says() {
-        let newer = br#"{"format": 3, "something": "new"}"#;
+        let newer = br#"{"format": 4, "something": "new"}"#;
         let error = parse(newer).unwrap_err();
         assert!(matches!(error, BackupError::Refused(_)), "{error}");
         assert!(error.to_string().contains("newer program"), "{error}");

@@ -5,7 +5,7 @@
 //! backup.json          what the others are, with their checksums; written last
 //! state                the state, as a snapshot holds it
 //! files/<sha-256>      what the state names by content: model packages
-//! history/<table>-00001.parquet   rows of the history tables, by the log index that wrote them
+//! history/<table>-00001.arrows.zst   rows of the history tables, by the log index that wrote them
 //! ```
 //!
 //! Where there are data keys the backup is sealed, and tells nothing but the number of its key:

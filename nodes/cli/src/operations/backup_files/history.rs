@@ -1,4 +1,4 @@
-//! The history of the warehouse, from a node's Flight port or a stopped node's folder into Parquet files.
+//! The history of the warehouse, from a node's Flight port or a stopped node's folder into the files of a backup.
 
 use client::login::Login;
 use futures::StreamExt as _;
@@ -8,7 +8,7 @@ use replica::backup::{
 use replica::is_history_of_the_log;
 use schema::civil;
 use schema::table::Table;
-use warehouse::{Warehouse, export_history, with_added_columns};
+use warehouse::{Warehouse, clear_null_slots, export_history, with_added_columns};
 
 /// Rows in one file.
 const ROWS_PER_FILE: u64 = 2_000_000;
@@ -35,6 +35,7 @@ impl Source<'_> {
         for (warehouse, from, to) in [(own, after, split), (&tail.warehouse, split, through)] {
             if from < to {
                 let rows = export_history(warehouse, table, from, to).await?;
+                let rows = rows.map(|batch| Ok(clear_null_slots(&batch?)?));
                 match collect_range(rows, to - from).await? {
                     RangeRows::Whole { batches: more, bytes: added } => {
                         batches.extend(more);
@@ -126,8 +127,6 @@ pub(super) async fn copy(
     for table in civil::TABLES.iter().filter(|table| is_history_of_the_log(table)) {
         copy_table(source, draft, table, through, progress, &mut files).await?;
     }
-    // Where DuckDB has put what did not fit into its memory.
-    drop(std::fs::remove_dir_all(draft.dir().join("history/.spill")));
     Ok(files)
 }
 
@@ -152,7 +151,7 @@ async fn copy_table(
             number += 1;
             RowsFile::begin(draft, table, number, first.schema())?
         };
-        batches.into_iter().try_for_each(|batch| file.append(batch))?;
+        batches.iter().try_for_each(|batch| file.append(batch))?;
         if file.rows() >= ROWS_PER_FILE {
             files.push(file.finish(draft)?);
         } else {

@@ -15,7 +15,7 @@ from lakes import Nodes, late
 from launcher import until
 from node import Node
 from plain_http import lines, post
-from pyarrow import parquet
+from pyarrow import input_stream, ipc, parquet
 from released_data import START, check_tables, moved, stored_nodes, unpacked, with_addresses
 from shim import DAY_S, shifted_clock
 
@@ -119,6 +119,11 @@ def test_a_backup_is_taken_before_the_upgrade_is_finished(opened, tmp_path):
         pytest.skip("stored nodes announce their old Flight addresses")
     taken = hearth("cluster", "backup", "--out", tmp_path / "backup", "--open", address=nodes[0].grpc)
     assert taken.returncode == 0, taken.stderr
+    files = json.loads((tmp_path / "backup/backup.json").read_text("utf-8"))["files"]
+    rows = {file["name"]: file["rows"] for file in files if "table" in file}
+    assert "history/sensor_event-00001.arrows.zst" in rows
+    for name, count in rows.items():
+        assert ipc.open_stream(input_stream(tmp_path / "backup" / name)).read_all().num_rows == count
 
 
 def test_the_log_goes_on(opened):

@@ -353,7 +353,7 @@ async fn a_backup_that_is_not_whole_is_refused_with_the_name_of_what_is_wrong() 
     }
     let manifest = out.join("backup.json");
     let whole = std::fs::read_to_string(&manifest).unwrap();
-    std::fs::write(&manifest, whole.replace("\"format\": 1", "\"format\": 3")).unwrap();
+    std::fs::write(&manifest, whole.replace("\"format\": 3", "\"format\": 4")).unwrap();
     refused(&restore, 3, &["newer program"]).await;
     std::fs::remove_file(&manifest).unwrap();
     refused(&verify, 3, &["no backup.json", "no whole backup"]).await;

@@ -1,4 +1,4 @@
-//! Clears the bytes behind NULL values before a batch leaves the node.
+//! Clears the bytes behind NULL values before a batch leaves the node or goes into a backup.
 //!
 //! Arrow leaves them undefined, and DuckDB exports whatever its memory held there: a masked value, or data of
 //! another caller's query.
@@ -9,7 +9,7 @@ use arrow::datatypes::DataType;
 use arrow::error::ArrowError;
 use std::sync::Arc;
 
-pub(super) fn cleared(batch: &RecordBatch) -> Result<RecordBatch, ArrowError> {
+pub fn clear_null_slots(batch: &RecordBatch) -> Result<RecordBatch, ArrowError> {
     let column = |column: &ArrayRef| {
         Ok(clear(&column.to_data(), None)?.map_or_else(|| Arc::clone(column), make_array))
     };
