@@ -9,7 +9,7 @@ use super::draft::lock;
 use super::error::BackupError;
 use super::manifest::{FileEntry, Manifest};
 use super::rows::load_rows;
-use super::verify::{Verified, backup, file_name};
+use super::verify::{Verified, check_files, file_name, read_state};
 use crate::recorder::add_current;
 use crate::settings::Settings;
 use encryption::{Keyring, private_folder};
@@ -21,6 +21,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use warehouse::{Recording, WAREHOUSE_FILE, Warehouse};
 
 /// In a folder that is not whole yet.
@@ -171,18 +172,22 @@ pub fn read_backup(
     target: &Target<'_>,
 ) -> Result<(Manifest, Claimed, Contents), BackupError> {
     let (progress, keyring) = (Progress::default(), target.keyring);
-    let Manifest { cluster, group, members, .. } = Manifest::read(dir, keyring)?;
-    let claimed =
-        target.claim(Source { cluster: &cluster, group: &group, members: members.len() })?;
-    let Verified { manifest, state, file } = match backup(dir, keyring, &progress) {
-        Ok(verified) => verified,
+    let manifest = Manifest::read(dir, keyring)?;
+    let Manifest { cluster, group, members, .. } = &manifest;
+    let claimed = target.claim(Source { cluster, group, members: members.len() })?;
+    let read = check_files(dir, keyring, &manifest, &progress)
+        .and_then(|()| read_state_and_history(dir, target, &manifest, &progress));
+    let (Verified { state, file }, warehouse) = match read {
+        Ok(read) => read,
         Err(error) => {
             claimed.give_up();
             return Err(error);
         }
     };
+    progress.say("filling the tables that are kept current");
+    record_current(&warehouse, &state)?;
     let contents = Contents {
-        warehouse: fill_warehouse(dir, keyring, target.settings, &manifest, &state, &progress)?,
+        warehouse,
         at: file.position(),
         restores: file.restores(),
         ids: file.ids().clone(),
@@ -248,17 +253,36 @@ fn agree(source: Source<'_>, settings: &Settings) -> Result<(), BackupError> {
     Ok(())
 }
 
-fn fill_warehouse(
+/// Neither needs the other, so the state is read while another thread makes the warehouse.
+fn read_state_and_history(
     dir: &Path,
-    keyring: Option<&Keyring>,
-    settings: &Settings,
+    target: &Target<'_>,
     manifest: &Manifest,
-    state: &State,
+    progress: &Progress,
+) -> Result<(Verified, Warehouse), BackupError> {
+    let is_refused = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        let history = scope.spawn(|| load_history(dir, target, manifest, &is_refused, progress));
+        let state = read_state(dir, target.keyring, manifest);
+        is_refused.store(state.is_err(), Ordering::Relaxed);
+        let warehouse = history.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        Ok((state?, warehouse?))
+    })
+}
+
+/// Ends early once the state `is_refused`.
+fn load_history(
+    dir: &Path,
+    target: &Target<'_>,
+    manifest: &Manifest,
+    is_refused: &AtomicBool,
     progress: &Progress,
 ) -> Result<Warehouse, BackupError> {
+    let Target { settings, keyring, .. } = *target;
     let file = settings.node.dir.join(WAREHOUSE_FILE);
     let warehouse = Warehouse::open(&file, settings.warehouse.clone())?;
-    for file in manifest.files.iter().filter(|file| !file.table.is_empty()) {
+    let files = manifest.files.iter().filter(|file| !file.table.is_empty());
+    for file in files.take_while(|_| !is_refused.load(Ordering::Relaxed)) {
         progress.say(&format!("filling {}", file.name));
         let Some(table) = civil::table(&file.table) else {
             return Err(BackupError::Refused(format!(
@@ -272,8 +296,6 @@ fn fill_warehouse(
             return Err(BackupError::damaged(&file.path(dir), None, &said));
         }
     }
-    progress.say("filling the tables that are kept current");
-    record_current(&warehouse, state)?;
     Ok(warehouse)
 }
 

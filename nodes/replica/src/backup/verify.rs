@@ -13,9 +13,8 @@ use std::io::Read;
 use std::path::Path;
 use warehouse::{WAREHOUSE_FILE, Warehouse};
 
-/// A backup that is whole.
+/// A backup's state, which is the one that its manifest names.
 pub(super) struct Verified {
-    pub manifest: Manifest,
     pub state: State,
     pub file: StateFile,
 }
@@ -26,16 +25,20 @@ pub fn verify_backup(
     keyring: Option<&Keyring>,
     progress: &Progress,
 ) -> Result<Manifest, BackupError> {
-    Ok(backup(dir, keyring, progress)?.manifest)
+    let manifest = Manifest::read(dir, keyring)?;
+    check_files(dir, keyring, &manifest, progress)?;
+    progress.say("reading the state");
+    read_state(dir, keyring, &manifest)?;
+    Ok(manifest)
 }
 
-/// Every file against its checksums, and the state against what the cluster said of it.
-pub(super) fn backup(
+/// Every file against its checksums.
+pub(super) fn check_files(
     dir: &Path,
     keyring: Option<&Keyring>,
+    manifest: &Manifest,
     progress: &Progress,
-) -> Result<Verified, BackupError> {
-    let manifest = Manifest::read(dir, keyring)?;
+) -> Result<(), BackupError> {
     let total = manifest.bytes().max(1);
     let mut read = 0;
     for file in &manifest.files {
@@ -43,7 +46,15 @@ pub(super) fn backup(
         file.check(dir, keyring)?;
         read += file.bytes;
     }
-    progress.say("reading the state");
+    Ok(())
+}
+
+/// The state against what the cluster said of it.
+pub(super) fn read_state(
+    dir: &Path,
+    keyring: Option<&Keyring>,
+    manifest: &Manifest,
+) -> Result<Verified, BackupError> {
     let listed = manifest.files_by_name();
     let Some(&file) = listed.get(STATE_FILE) else {
         let what = "it names no state";
@@ -71,7 +82,7 @@ pub(super) fn backup(
             return Err(BackupError::damaged(&dir.join(name), None, what));
         }
     }
-    Ok(Verified { manifest, state, file })
+    Ok(Verified { state, file })
 }
 
 /// Where a backup has a content-addressed file.
