@@ -273,6 +273,8 @@ fn config(settings: &Settings) -> duckdb::Result<Config> {
         .with("allow_community_extensions", "false")?
         .with("checkpoint_threshold", CHECKPOINT_THRESHOLD)?
         .with("preserve_insertion_order", "true")?
+        // Where DuckDB expects few rows, it runs an ASOF join as nested loops. It often expects far too few.
+        .with("asof_loop_join_threshold", "0")?
         .with("max_expression_depth", NESTING_MAX.to_string())?
         .max_memory(&format!("{}B", settings.memory_bytes_max))?
         .threads(i64::try_from(settings.threads.max(1)).unwrap_or(1))

@@ -26,6 +26,7 @@ impl Scratch {
             Config::default()
                 .enable_autoload_extension(false)?
                 .with("preserve_insertion_order", "true")?
+                .with("asof_loop_join_threshold", "0")?
                 // What is asked here is written from views, and a view may be as deep as it is long.
                 .with("max_expression_depth", "4000")?
                 .max_memory(&format!("{memory_bytes_max}B"))?

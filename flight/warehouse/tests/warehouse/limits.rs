@@ -51,3 +51,12 @@ async fn a_sort_spills_neither_past_its_limit_nor_into_the_reserve() {
         assert_eq!(number(&warehouse, "SELECT sum(range)::BIGINT FROM range(5)").await, 10);
     }
 }
+
+/// As nested loops it would compare 250 billion pairs, and run out of time.
+#[tokio::test]
+async fn an_asof_join_of_more_rows_than_expected_is_not_quadratic() {
+    let folder = tempfile::tempdir().unwrap();
+    let sql = "SELECT sum(a.n - b.n)::BIGINT FROM (SELECT unnest(range(500000)) AS n) AS a \
+               ASOF JOIN (SELECT range * 2 AS n FROM range(500000)) AS b ON a.n >= b.n";
+    assert_eq!(number(&open(folder.path()), sql).await, 250_000);
+}
