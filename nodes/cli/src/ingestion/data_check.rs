@@ -15,7 +15,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// Most of a check's time is its planning, which takes one core.
-const CHECKS_AT_ONCE: usize = 4;
+const STATEMENTS_AT_ONCE: usize = 4;
+/// The checks of one statement share its authorization, its audit entry and its copies of the rows that the caller sees.
+const CHECKS_PER_STATEMENT: usize = 16;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DataCommand {
@@ -51,6 +53,8 @@ struct Check {
 
 #[derive(Deserialize)]
 struct Finding {
+    /// The position of its check in the statement.
+    check_at: usize,
     department: String,
     records: u64,
     keys: String,
@@ -99,31 +103,52 @@ fn unknown_code(table: &Table, at: usize) -> Option<(String, String)> {
     Some(("is not one of its codes".to_owned(), format!("NOT IN ({})", codes.join(", "))))
 }
 
-impl Check {
-    /// The findings, or `None` if the check needs data that is hidden from the caller.
-    async fn run(
-        &self,
-        mut client: flight_client::Client,
-        all: bool,
-    ) -> anyhow::Result<Option<Vec<Finding>>> {
-        let keys = if all { "key" } else { "array_to_string(min(key, 3), ' ')" };
-        let query = format!(
-            "SELECT coalesce(source, 'unknown') AS department, count(*) AS records, {keys} AS keys \
-             FROM ({}) AS found(source, key) GROUP BY ALL ORDER BY ALL",
-            self.sql
-        );
-        let answer = match client.query(&query).await {
-            Ok(answer) if !answer.schema.metadata().contains_key(warehouse::HIDDEN_COLUMNS_KEY) => {
-                answer
-            }
-            Ok(_) | Err(warehouse::Error::Denied(_)) => return Ok(None),
-            Err(error) => return Err(failure(&error).into()),
-        };
-        let mut json = ArrayWriter::new(Vec::new());
-        json.write_batches(&answer.batches.iter().collect::<Vec<_>>())?;
-        json.finish()?;
-        Ok(Some(serde_json::from_slice(&json.into_inner())?))
+/// The findings of some checks by one statement, or `None` if it needs data that is hidden from the caller.
+async fn query(
+    client: &mut flight_client::Client,
+    checks: &[Check],
+    all: bool,
+) -> anyhow::Result<Option<Vec<Finding>>> {
+    let keys = if all { "key" } else { "array_to_string(min(key, 3), ' ')" };
+    let part = |(position, check): (usize, &Check)| {
+        format!(
+            "SELECT {position} AS check_at, coalesce(source, 'unknown') AS department, count(*) AS records, \
+             {keys} AS keys FROM ({}) AS found(source, key) GROUP BY ALL",
+            check.sql
+        )
+    };
+    let parts: Vec<String> = checks.iter().enumerate().map(part).collect();
+    let answer = match client.query(&format!("{} ORDER BY ALL", parts.join(" UNION ALL "))).await {
+        Ok(answer) if !answer.schema.metadata().contains_key(warehouse::HIDDEN_COLUMNS_KEY) => {
+            answer
+        }
+        Ok(_) | Err(warehouse::Error::Denied(_)) => return Ok(None),
+        Err(error) => return Err(failure(&error).into()),
+    };
+    let mut json = ArrayWriter::new(Vec::new());
+    json.write_batches(&answer.batches.iter().collect::<Vec<_>>())?;
+    json.finish()?;
+    Ok(Some(serde_json::from_slice(&json.into_inner())?))
+}
+
+/// The findings of each check, or `None` for one that needs hidden data. Checks that cannot run together, because one
+/// is hidden or all exceed a query's limits, run one by one.
+async fn run_group(
+    mut client: flight_client::Client,
+    checks: &[Check],
+    all: bool,
+) -> anyhow::Result<Vec<Option<Vec<Finding>>>> {
+    let mut each = Vec::new();
+    if let Ok(Some(mut found)) = query(&mut client, checks, all).await {
+        for position in 0..checks.len() {
+            each.push(Some(found.extract_if(.., |it| it.check_at == position).collect()));
+        }
+    } else {
+        for check in checks.chunks(1) {
+            each.push(query(&mut client, check, all).await?);
+        }
     }
+    Ok(each)
 }
 
 impl DataCommand {
@@ -140,17 +165,21 @@ impl DataCommand {
         client.query("SELECT count(*) FROM region").await.map_err(|error| failure(&error))?;
         let (mut rows, mut skipped, mut progress) =
             (Vec::<Vec<Value>>::new(), Vec::new(), Progress::start());
-        let answers = stream::iter(0..checks.len()).map(|at| checks[at].run(client.clone(), all));
-        let mut answers = answers.buffered(CHECKS_AT_ONCE).enumerate();
+        let groups: Vec<&[Check]> = checks.chunks(CHECKS_PER_STATEMENT).collect();
+        let answers =
+            stream::iter(0..groups.len()).map(|at| run_group(client.clone(), groups[at], all));
+        let mut answers = answers.buffered(STATEMENTS_AT_ONCE).enumerate();
         while let Some((done, answer)) = answers.next().await {
-            let check = &checks[done];
             if progress.is_due() {
-                progress.say(&check.problem, (done as u64, checks.len() as u64));
+                progress.say(&groups[done][0].problem, (done as u64, groups.len() as u64));
             }
-            match answer? {
-                None => skipped.push(check.problem.as_str()),
-                Some(found) => {
-                    rows.extend(found.into_iter().map(|Finding { department, records, keys }| {
+            for (check, found) in groups[done].iter().zip(answer?) {
+                let Some(found) = found else {
+                    skipped.push(check.problem.as_str());
+                    continue;
+                };
+                rows.extend(found.into_iter().map(
+                    |Finding { department, records, keys, .. }| {
                         vec![
                             json!(office(&department)),
                             json!(check.kind),
@@ -158,8 +187,8 @@ impl DataCommand {
                             json!(records),
                             json!(keys),
                         ]
-                    }));
-                }
+                    },
+                ));
             }
         }
         rows.sort_by(|a, b| a[0].as_str().cmp(&b[0].as_str()));
