@@ -39,11 +39,12 @@ proptest! {
             .collect();
         let sweep = Sweep::new(received.clone(), &moments, Vec::new());
         let last = SweptFeature { aggregate: Aggregate::Last, window: None, hour: 0, utc_offset_h: 8 };
+        let log_indexes = sweep.log_indexes();
         for (position, (moment, time_us)) in moments.iter().zip(sweep.event_times(last, &Zone::DEFAULT)).enumerate() {
             let mut known = known_at(moment);
             known.retain(|it| it.0.at_us <= moment.at_us);
             prop_assert_eq!(time_us, known.iter().map(|it| it.0.at_us).max());
-            prop_assert_eq!(sweep.log_index(position), known.iter().map(|it| it.1).max());
+            prop_assert_eq!(log_indexes[position], known.iter().map(|it| it.1).max());
         }
         let more = [Aggregate::Quantile(50), Aggregate::Quantile(93), Aggregate::NthLast(32)];
         for aggregate in Aggregate::ALL.iter().copied().chain(more) {

@@ -2,13 +2,13 @@
 //! enters and leaves it once, where computing every window anew would take quadratic time.
 
 mod contents;
+mod max_tree;
 mod statistics;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::ops::RangeInclusive;
 
-use schema::Zone;
+use schema::{Zone, fixed};
 
 use super::aggregate::Aggregate;
 use super::incidents::{self, Case};
@@ -17,6 +17,7 @@ use super::summary::{Reading, Summary};
 use crate::views::clock::Clock;
 use crate::windows::window::Window;
 use contents::{DecayedTiles, DeviceReadings, EpisodeStarts, HourCounts, QuarterHours, Totals};
+use max_tree::MaxTree;
 use statistics::Statistics;
 
 /// What a sweep computes.
@@ -87,6 +88,12 @@ pub struct Received {
     pub device: i64,
 }
 
+impl Received {
+    const fn counts_at(&self, known_us: i64) -> bool {
+        self.received_us <= known_us && known_us < self.withdrawn_us
+    }
+}
+
 /// A time at which a window ends. Only readings that were received by `known_us`, and not yet withdrawn, count.
 #[derive(Clone, Copy, Debug)]
 pub struct Moment {
@@ -111,13 +118,14 @@ pub struct Sweep {
     readings: Vec<Received>,
     /// Receipts and withdrawals, in the order of their times.
     changes: Vec<Change>,
-    /// For each reading, after how many changes it counts.
-    counts_after: Vec<RangeInclusive<usize>>,
+    /// In the order in which a window slides to them.
     stops: Vec<Stop>,
+    /// The positions of the stops, in the order of what they know.
+    stops_by_known: Vec<usize>,
     /// In the order of their moments.
     cases: Vec<RaisedCase>,
-    /// By moment.
-    newest: Vec<Newest>,
+    /// By moment, the position of the newest reading that counts, in a window or not.
+    newest: Vec<Option<i64>>,
 }
 
 #[derive(Debug)]
@@ -132,15 +140,9 @@ struct Change {
 struct Stop {
     position: usize,
     at_us: i64,
+    known_us: i64,
     happened: usize,
     known: usize,
-}
-
-/// Of all readings that count at a moment, in a window or not.
-#[derive(Clone, Copy, Debug, Default)]
-struct Newest {
-    reading: Option<Reading>,
-    log_index: Option<i64>,
 }
 
 impl Sweep {
@@ -160,16 +162,12 @@ impl Sweep {
                 changes.push(Change { at_us: each.withdrawn_us, reading, sign: -1 });
             }
         }
-        changes.sort_by_key(|it| it.at_us);
-        let mut counts_after = vec![0..=usize::MAX; readings.len()];
-        for (before, change) in changes.iter().enumerate() {
-            let range = &mut counts_after[change.reading];
-            *range =
-                if change.sign > 0 { before + 1..=usize::MAX } else { *range.start()..=before };
-        }
+        changes.sort_unstable_by_key(|it| it.at_us);
         let stop = |(position, moment): (usize, &Moment)| Stop {
             position,
             at_us: moment.at_us,
+            // The largest time stands for never.
+            known_us: moment.known_us.min(i64::MAX - 1),
             happened: readings.partition_point(|it| it.reading.at_us <= moment.at_us),
             known: changes.partition_point(|it| it.at_us <= moment.known_us),
         };
@@ -178,19 +176,11 @@ impl Sweep {
         // Otherwise it keeps the steps within readings * sqrt(moments).
         let block = readings.len() / moments.len().max(1).isqrt() + 1;
         stops.sort_unstable_by_key(|it| (it.happened / block, it.known, it.at_us));
-        let mut sweep = Self { readings, changes, counts_after, stops, cases, newest: Vec::new() };
-        sweep.newest = sweep.slide(
-            |_| i64::MIN,
-            &mut (BTreeMap::new(), BTreeMap::new()),
-            |(readings, indexes), taken, sign| {
-                count(readings, taken.reading, sign);
-                count(indexes, taken.log_index, sign);
-            },
-            |(readings, indexes), _| Newest {
-                reading: readings.keys().next_back().copied(),
-                log_index: indexes.keys().next_back().copied(),
-            },
-        );
+        let mut stops_by_known: Vec<usize> = (0..stops.len()).collect();
+        stops_by_known.sort_unstable_by_key(|at| stops[*at].known);
+        let mut sweep =
+            Self { readings, changes, stops, stops_by_known, cases, newest: Vec::new() };
+        sweep.newest = sweep.largest(|_| i64::MIN, |position, _| position as i64);
         sweep
     }
 
@@ -205,9 +195,15 @@ impl Sweep {
         Some(match aggregate {
             Aggregate::Last | Aggregate::TimeSinceS => self.at_each_moment(|stop| {
                 let start_us = start_us(stop.at_us);
-                let last = self.newest[stop.position].reading.filter(|it| it.at_us >= start_us);
+                let last = self.newest_at(stop).filter(|it| it.at_us >= start_us);
                 Summary { last, ..Summary::default() }.value(aggregate, start_us, stop.at_us)
             }),
+            Aggregate::Min | Aggregate::Max => {
+                // Inverting every bit reverses the order.
+                let mask = if aggregate == Aggregate::Min { !0 } else { 0 };
+                let found = self.largest(start_us, |_, it| it.reading.value ^ mask);
+                found.into_iter().map(|it| Some(fixed::from_micros(it? ^ mask))).collect()
+            }
             Aggregate::Incidents => {
                 let read = |episodes: &mut EpisodeStarts, stop: &Stop| {
                     let cases = self.cases_at(stop, start_us(stop.at_us));
@@ -231,7 +227,7 @@ impl Sweep {
     /// At each moment, the time of the newest reading however old, or of a later case that `incidents` reads.
     pub fn event_times(&self, feature: SweptFeature, zone: &Zone) -> Vec<Option<i64>> {
         self.at_each_moment(|stop| {
-            let newest_us = self.newest[stop.position].reading.map(|it| it.at_us);
+            let newest_us = self.newest_at(stop).map(|it| it.at_us);
             if feature.aggregate != Aggregate::Incidents {
                 return newest_us;
             }
@@ -240,9 +236,36 @@ impl Sweep {
         })
     }
 
-    /// The last log entry that a reading came with which counts at the moment with this position.
-    pub fn log_index(&self, moment: usize) -> Option<i64> {
-        self.newest.get(moment)?.log_index
+    /// At each moment, the last log entry that a reading came with which counts then.
+    pub fn log_indexes(&self) -> Vec<Option<i64>> {
+        self.largest(|_| i64::MIN, |_, it| it.log_index)
+    }
+
+    fn newest_at(&self, stop: &Stop) -> Option<Reading> {
+        self.newest[stop.position].map(|at| self.readings[at as usize].reading)
+    }
+
+    fn first_since(&self, start_us: i64) -> usize {
+        self.readings.partition_point(|it| it.reading.at_us < start_us)
+    }
+
+    /// At each moment, the largest number that `of` makes of a reading in the window and of its position.
+    fn largest(
+        &self,
+        start_us: impl Fn(i64) -> i64,
+        of: impl Fn(usize, &Received) -> i64,
+    ) -> Vec<Option<i64>> {
+        let (mut counting, mut known) = (MaxTree::new(self.readings.len()), 0);
+        let mut found = vec![None; self.stops.len()];
+        for stop in self.stops_by_known.iter().map(|at| &self.stops[*at]) {
+            for &Change { reading, sign, .. } in &self.changes[known..stop.known] {
+                counting.set(reading, (sign > 0).then(|| of(reading, &self.readings[reading])));
+            }
+            known = stop.known;
+            let start = self.first_since(start_us(stop.at_us));
+            found[stop.position] = counting.largest(start..stop.happened);
+        }
+        found
     }
 
     fn cases_at(&self, stop: &Stop, start_us: i64) -> impl Iterator<Item = &RaisedCase> {
@@ -271,20 +294,6 @@ impl Sweep {
         // It holds those of the readings `first..end` that count after `known` changes.
         let (mut first, mut end, mut known) = (0, 0, 0);
         self.at_each_moment(|stop| {
-            let start_us = start_us(stop.at_us);
-            let start = self.readings.partition_point(|it| it.reading.at_us < start_us);
-            let edges = [
-                (start..first, 1),
-                (end..stop.happened, 1),
-                (first..start, -1),
-                (stop.happened..end, -1),
-            ];
-            for (range, sign) in edges {
-                for at in range.filter(|at| self.counts_after[*at].contains(&known)) {
-                    change(content, &self.readings[at], sign);
-                }
-            }
-            (first, end) = (start, stop.happened);
             let redone = (known..stop.known).map(|at| (&self.changes[at], 1));
             let undone = (stop.known..known).rev().map(|at| (&self.changes[at], -1));
             for (each, direction) in redone.chain(undone) {
@@ -292,7 +301,21 @@ impl Sweep {
                     change(content, &self.readings[each.reading], direction * each.sign);
                 }
             }
-            known = stop.known;
+            let start = self.first_since(start_us(stop.at_us));
+            // Readings between two windows are not touched.
+            let edges = [
+                (start..first.min(stop.happened), 1),
+                (start.max(end)..stop.happened, 1),
+                (first..start.min(end), -1),
+                (first.max(stop.happened)..end, -1),
+            ];
+            for (range, sign) in edges {
+                let readings = self.readings.get(range).unwrap_or_default();
+                for each in readings.iter().filter(|it| it.counts_at(stop.known_us)) {
+                    change(content, each, sign);
+                }
+            }
+            (first, end, known) = (start, stop.happened, stop.known);
             read(content, stop)
         })
     }

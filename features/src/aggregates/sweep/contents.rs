@@ -17,18 +17,16 @@ use crate::aggregates::summary::{Reading, Summary};
 use crate::views::clock::Clock;
 use crate::windows::window::Window;
 
-/// Counts, sums and extremes.
+/// Counts and sums.
 pub(super) struct Totals<'a> {
     feature: SweptFeature,
     zone: &'a Zone,
     summary: Summary,
-    /// Kept only for `min` and `max`.
-    values: BTreeMap<i64, u64>,
 }
 
 impl<'a> Totals<'a> {
     pub(super) fn new(feature: SweptFeature, zone: &'a Zone) -> Self {
-        Self { feature, zone, summary: Summary::default(), values: BTreeMap::new() }
+        Self { feature, zone, summary: Summary::default() }
     }
 }
 
@@ -36,14 +34,9 @@ impl Content for Totals<'_> {
     fn change(&mut self, taken: &Received, sign: i64) {
         self.summary.count = self.summary.count.saturating_add_signed(sign);
         self.summary.sum += i128::from(sign) * i128::from(taken.reading.value);
-        if matches!(self.feature.aggregate, Aggregate::Min | Aggregate::Max) {
-            count(&mut self.values, taken.reading.value, sign);
-        }
     }
 
     fn value(&mut self, as_of_us: i64) -> Option<f64> {
-        self.summary.min = self.values.keys().next().copied().unwrap_or(0);
-        self.summary.max = self.values.keys().next_back().copied().unwrap_or(0);
         let start_us = self.feature.start_us(self.zone, as_of_us);
         self.summary.value(self.feature.aggregate, start_us, as_of_us)
     }

@@ -34,6 +34,7 @@ mod live_sources;
 mod live_tables;
 mod offsets;
 mod open;
+pub(crate) mod pack_function;
 mod parameter;
 mod parquet;
 mod paths;

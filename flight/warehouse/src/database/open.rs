@@ -143,7 +143,8 @@ impl Database {
         confine(&connection, &allowed, settings).map_err(classify)?;
         layout::prepare(&connection, file).map_err(classify)??;
         live_tables::register(&connection).map_err(classify)?;
-        let local_time = LocalTime::register(&connection).map_err(classify)?;
+        let local_time =
+            LocalTime::register(&connection, settings.memory_bytes_max).map_err(classify)?;
         predict_function::register(&connection).map_err(classify)?;
         planning_functions::register(&connection, id).map_err(classify)?;
         let lake = Lake::open(&connection, lake_dir, file, id).map_err(classify)?;

@@ -397,6 +397,10 @@ pub(super) fn classify(error: &duckdb::Error) -> Error {
         text.strip_prefix("Invalid Input Error: ").and_then(crate::FileError::from_message)
     {
         Error::Lake(error)
+    } else if let Some(why) = text.strip_prefix("Invalid Input Error: ")
+        && why.starts_with(super::sweep_function::TOO_MANY)
+    {
+        too_much(why)
     } else if starts("Out of Memory") {
         let (reason, _advice) = text.split_once(" Possible solutions").unwrap_or((&text, ""));
         too_much(reason)

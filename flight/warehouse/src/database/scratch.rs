@@ -17,6 +17,7 @@ const FILE: &str = "hearth.duckdb";
 #[derive(Debug)]
 pub struct Scratch {
     connection: Connection,
+    memory_bytes_max: u64,
 }
 
 impl Scratch {
@@ -37,7 +38,7 @@ impl Scratch {
                 Connection::open_with_flags(super::paths::absolute(&folder.join(FILE)), config)
             })
             .map_err(|error| broken(&error))?;
-        let scratch = Self { connection };
+        let scratch = Self { connection, memory_bytes_max };
         scratch.run("SET TimeZone = 'UTC'; CREATE SCHEMA hearth.civil; USE hearth.civil")?;
         Ok(scratch)
     }
@@ -76,7 +77,9 @@ impl Scratch {
 
     /// Defines local time, once `sensor_event` and `time_zone` are copied.
     pub fn define_local_time(&self) -> Result<(), Error> {
-        super::zone::LocalTime::register(&self.connection).map(drop).map_err(|error| broken(&error))
+        super::zone::LocalTime::register(&self.connection, self.memory_bytes_max)
+            .map(drop)
+            .map_err(|error| broken(&error))
     }
 
     /// Runs one statement and hands its rows on as they come.

@@ -1,18 +1,21 @@
-//! `hearth_sweep(features, moments, readings, cases)`: an entity's aggregates at many times, for `features_at`.
+//! `hearth_sweep(features, moments, readings, cases)`: the aggregates of some entities at many times, for `features_at`.
 //!
 //! `features` is a text such as `0:std:1d 0:exact_p90:7d 1:hour_share:7d:3:8 @0:last:`. Each word has the number of a
 //! series, an aggregate, a window if any, and optionally an hour and the view's offset. A word with `@` asks for the
-//! feature's event time. The other arguments are lists of [`MOMENT`], [`READING`] and [`CASE`]. The result has, for each
-//! moment, its `ask`, the last `log_index` of its readings, its `times` and its `features`.
+//! feature's event time. The other arguments are lists of blocks from `hearth_pack`, whose key is a number for the entity:
+//!
+//! - a moment is `key, ask, at_us, known_us`;
+//! - a reading is `key, series, us, got_us, gone_us, micros, device, log_index`;
+//! - a case is `key, series, ask, raised_us, event_us, dismissed_us, of_rule`, where a time of 0 is none.
+//!
+//! The result has, for each moment of an entity with readings or cases, its `ask`, the last `log_index` of its readings,
+//! its `times` and its `features`.
 
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{collections::BTreeMap, fmt, iter::repeat_n, sync::Arc};
 
 use arrow::{
-    array::{
-        Array, ArrayRef, AsArray, Float64Array, Int64Array, ListArray, RecordBatch, StructArray,
-    },
-    buffer::OffsetBuffer,
-    datatypes::{DataType, Field, Fields, Int64Type},
+    array::{ArrayRef, AsArray, Float64Builder, Int64Builder, RecordBatch, StructArray},
+    datatypes::{DataType, Field, Fields},
 };
 use duckdb::{
     Connection,
@@ -24,19 +27,36 @@ use features::{Aggregate, Reading};
 use schema::Zone;
 
 use super::callback::{Failure, register_scalar};
+use super::pack_function::{self, list, unpack};
 use super::zone::LocalTime;
 
 /// Tells a percentile of the readings from one of their rounded values, which has the same name.
 const EXACT: &str = "exact_";
 /// A thousand times the largest reading, and as a time 30,000 years.
 const MICROS_MAX: u64 = 1_000_000_000_000_000_000;
-const MOMENT: [&str; 3] = ["ask", "at_us", "known_us"];
-const READING: [&str; 7] = ["series", "us", "got_us", "gone_us", "micros", "device", "log_index"];
-/// A time of 0 is none.
-const CASE: [&str; 6] = ["ask", "series", "raised_us", "event_us", "dismissed_us", "of_rule"];
+/// About what a reading takes while it is swept.
+const READING_BYTES: u64 = 128;
+/// Begins the error of a call with too many readings.
+pub(super) const TOO_MANY: &str = "too many readings of one entity";
 
-pub(super) fn register(connection: &Connection, local_time: &LocalTime) -> duckdb::Result<()> {
-    register_scalar::<Sweeps>(connection, "hearth_sweep", local_time)
+/// The readings of one call may take as much memory as DuckDB has.
+pub(super) fn register(
+    connection: &Connection,
+    local_time: &LocalTime,
+    memory_bytes_max: u64,
+) -> duckdb::Result<()> {
+    pack_function::register(connection)?;
+    let settings = SweepSettings {
+        local_time: local_time.clone(),
+        readings_max: memory_bytes_max / READING_BYTES,
+    };
+    register_scalar::<Sweeps>(connection, "hearth_sweep", &settings)
+}
+
+#[derive(Clone, Default)]
+struct SweepSettings {
+    local_time: LocalTime,
+    readings_max: u64,
 }
 
 /// One word of the first argument.
@@ -73,23 +93,6 @@ fn parse(word: &str) -> Option<SweepOutput> {
     Some(SweepOutput { series, feature, is_time: word.starts_with('@') })
 }
 
-/// The items of one row's list of `N` numbers each.
-fn items<const N: usize>(column: &ArrayRef, row: usize) -> Option<Vec<[i64; N]>> {
-    let items = column.as_list_opt::<i32>()?.value(row);
-    let items = items.as_struct_opt().filter(|it| it.null_count() == 0)?;
-    let numbers = |at: usize| {
-        let column = items.columns().get(at)?.as_primitive_opt::<Int64Type>()?;
-        (column.null_count() == 0).then(|| column.values())
-    };
-    let fields: Vec<_> = (0..N).map(numbers).collect::<Option<_>>()?;
-    Some((0..items.len()).map(|at| std::array::from_fn(|field| fields[field][at])).collect())
-}
-
-fn list(items: ArrayRef, lengths: Vec<usize>) -> ArrayRef {
-    let field = Arc::new(Field::new_list_field(items.data_type().clone(), true));
-    Arc::new(ListArray::new(field, OffsetBuffer::from_lengths(lengths), items, None))
-}
-
 fn result_fields() -> Fields {
     let list_of = |name, kind| Field::new(name, DataType::new_list(kind, true), true);
     let number = |name| Field::new(name, DataType::Int64, true);
@@ -98,78 +101,97 @@ fn result_fields() -> Fields {
     vec![number("ask"), number("log_index"), times, features].into()
 }
 
-/// What the function is given for one entity.
-struct Entity {
-    moments: Vec<[i64; MOMENT.len()]>,
-    readings: Vec<[i64; READING.len()]>,
-    cases: Vec<[i64; CASE.len()]>,
+fn checked_time(us: i64) -> Result<i64, Failure> {
+    if us.unsigned_abs() > MICROS_MAX { Err("a time is too far from 1970".into()) } else { Ok(us) }
 }
 
-impl Entity {
-    fn of(input: &RecordBatch, row: usize) -> Result<Self, Failure> {
-        let read = || {
-            Some(Self {
-                moments: items(input.column(1), row)?,
-                readings: items(input.column(2), row)?,
-                cases: items(input.column(3), row)?,
-            })
-        };
-        let mut entity = read().ok_or("no moment, reading or case may have a NULL")?;
-        if entity.readings.iter().any(|it| it[4].unsigned_abs() > MICROS_MAX) {
+#[derive(Default)]
+struct Series {
+    readings: Vec<Received>,
+    cases: Vec<RaisedCase>,
+}
+
+/// What the function is given for one entity.
+#[derive(Default)]
+struct Entity {
+    /// The number of each moment.
+    asks: Vec<i64>,
+    moments: Vec<Moment>,
+    series: BTreeMap<i64, Series>,
+}
+
+/// The entities of one row of the arguments, by their keys.
+fn entities(
+    input: &RecordBatch,
+    row: usize,
+    readings_max: u64,
+) -> Result<BTreeMap<i64, Entity>, Failure> {
+    let mut moments: Vec<[i64; 4]> = Vec::new();
+    unpack(input.column(1), row, |moment| {
+        moments.push(moment);
+        Ok(())
+    })?;
+    moments.sort_unstable();
+    let mut entities = BTreeMap::<i64, Entity>::new();
+    for [key, ask, at_us, known_us] in moments {
+        let entity = entities.entry(key).or_default();
+        entity.asks.push(ask);
+        entity.moments.push(Moment { at_us: checked_time(at_us)?, known_us });
+    }
+    let mut count = 0;
+    unpack(input.column(2), row, |numbers: [i64; 8]| {
+        let [key, series, at_us, received_us, withdrawn_us, value, device, log_index] = numbers;
+        count += 1;
+        if count > readings_max {
+            return Err(format!(
+                "{TOO_MANY}: its windows may hold {readings_max} in one call of features_at; \
+                 ask for a shorter span of time, or raise limits.warehouse_mib"
+            )
+            .into());
+        }
+        if value.unsigned_abs() > MICROS_MAX {
             return Err("a reading is too large".into());
         }
-        let times = entity.moments.iter().map(|it| it[1]);
-        let times = times.chain(entity.readings.iter().map(|it| it[1]));
-        if times.map(i64::unsigned_abs).max() > Some(MICROS_MAX) {
-            return Err("a time is too far from 1970".into());
-        }
-        entity.moments.sort_unstable();
-        entity.readings.sort_unstable_by_key(|it| it[0]);
-        Ok(entity)
-    }
-
-    fn sweep(&self, series: usize) -> Sweep {
-        let series = i64::try_from(series).unwrap_or(i64::MAX);
-        let moments = self.moments.iter().map(|&[_, at_us, known_us]| Moment { at_us, known_us });
-        let first = self.readings.partition_point(|it| it[0] < series);
-        let readings = self.readings[first..].iter().take_while(|it| it[0] == series);
-        let readings =
-            readings.map(|&[_, at_us, received_us, withdrawn_us, value, device, log_index]| {
-                let reading = Reading { at_us, value };
-                Received { reading, received_us, withdrawn_us, log_index, device }
-            });
-        let cases = self.cases.iter().filter(|it| it[1] == series);
-        let cases = cases.filter_map(|&[ask, _, raised_us, event_us, dismissed_us, of_rule]| {
-            let moment = self.moments.binary_search_by_key(&ask, |it| it[0]).ok()?;
+        let reading = Reading { at_us: checked_time(at_us)?, value };
+        let received = Received { reading, received_us, withdrawn_us, log_index, device };
+        entities.entry(key).or_default().series.entry(series).or_default().readings.push(received);
+        Ok(())
+    })?;
+    unpack(input.column(3), row, |numbers: [i64; 7]| {
+        let [key, series, ask, raised_us, event_us, dismissed_us, of_rule] = numbers;
+        let entity = entities.entry(key).or_default();
+        if let Ok(moment) = entity.asks.binary_search(&ask) {
             let dismissed_us = (dismissed_us > 0).then_some(dismissed_us);
             let case = Case { event_us, dismissed_us, is_of_rule: of_rule != 0 };
-            Some(RaisedCase { moment, raised_us, case: (event_us > 0).then_some(case) })
-        });
-        Sweep::new(readings.collect(), &moments.collect::<Vec<_>>(), cases.collect())
-    }
+            let raised = RaisedCase { moment, raised_us, case: (event_us > 0).then_some(case) };
+            entity.series.entry(series).or_default().cases.push(raised);
+        }
+        Ok(())
+    })?;
+    entities.retain(|_, entity| !entity.series.is_empty());
+    Ok(entities)
 }
 
 /// The result so far, with an item for each moment.
 #[derive(Default)]
 struct Swept {
-    asks: Vec<i64>,
-    log_indexes: Vec<Option<i64>>,
-    times: Vec<Option<i64>>,
+    asks: Int64Builder,
+    log_indexes: Int64Builder,
+    times: Int64Builder,
     time_counts: Vec<usize>,
-    values: Vec<Option<f64>>,
+    values: Float64Builder,
     value_counts: Vec<usize>,
 }
 
 impl Swept {
-    fn add(
-        &mut self,
-        entity: &Entity,
-        outputs: &[SweepOutput],
-        zone: &Zone,
-    ) -> Result<(), Failure> {
+    fn add(&mut self, entity: Entity, outputs: &[SweepOutput], zone: &Zone) -> Result<(), Failure> {
+        let Entity { asks, moments, series: mut given } = entity;
         let (mut sweeps, mut times, mut values) = (BTreeMap::new(), Vec::new(), Vec::new());
         for &SweepOutput { series, feature, is_time } in outputs {
-            let sweep = sweeps.entry(series).or_insert_with(|| entity.sweep(series));
+            let sweep = sweeps.entry(series).or_insert_with(|| {
+                let Series { readings, cases } = given.remove(&(series as i64)).unwrap_or_default();
+                Sweep::new(readings, &moments, cases)
+            });
             if is_time {
                 times.push(sweep.event_times(feature, zone));
             } else {
@@ -177,14 +199,19 @@ impl Swept {
                 values.push(found.ok_or("an aggregate is not computed over such a window")?);
             }
         }
-        for (at, [ask, ..]) in entity.moments.iter().enumerate() {
-            self.asks.push(*ask);
-            self.log_indexes.push(sweeps.values().filter_map(|it| it.log_index(at)).max());
-            self.times.extend(times.iter().map(|column| column[at]));
-            self.time_counts.push(times.len());
-            self.values.extend(values.iter().map(|column| column[at]));
-            self.value_counts.push(values.len());
+        let log_indexes: Vec<_> = sweeps.into_values().map(|it| it.log_indexes()).collect();
+        for at in 0..asks.len() {
+            self.log_indexes.append_option(log_indexes.iter().filter_map(|it| it[at]).max());
+            for column in &times {
+                self.times.append_option(column[at]);
+            }
+            for column in &values {
+                self.values.append_option(column[at]);
+            }
         }
+        self.asks.append_slice(&asks);
+        self.time_counts.extend(repeat_n(times.len(), asks.len()));
+        self.value_counts.extend(repeat_n(values.len(), asks.len()));
         Ok(())
     }
 }
@@ -192,10 +219,10 @@ impl Swept {
 struct Sweeps;
 
 impl VArrowScalar for Sweeps {
-    type State = LocalTime;
+    type State = SweepSettings;
 
-    fn invoke(local_time: &LocalTime, input: RecordBatch) -> Result<ArrayRef, Failure> {
-        let zone = local_time.zone();
+    fn invoke(settings: &SweepSettings, input: RecordBatch) -> Result<ArrayRef, Failure> {
+        let zone = settings.local_time.zone();
         let texts = input.column(0).as_string_opt::<i32>().ok_or("features are a text")?;
         let (mut swept, mut outputs, mut lengths) = (Swept::default(), Vec::new(), Vec::new());
         for row in 0..input.num_rows() {
@@ -203,25 +230,25 @@ impl VArrowScalar for Sweeps {
                 let words: Option<Vec<_>> = texts.value(row).split(' ').map(parse).collect();
                 outputs = words.ok_or("features are written as 0:std:1d")?;
             }
-            let entity = Entity::of(&input, row)?;
-            swept.add(&entity, &outputs, &zone)?;
-            lengths.push(entity.moments.len());
+            let entities = entities(&input, row, settings.readings_max)?;
+            lengths.push(entities.values().map(|it| it.asks.len()).sum::<usize>());
+            for entity in entities.into_values() {
+                swept.add(entity, &outputs, &zone)?;
+            }
         }
         let columns: Vec<ArrayRef> = vec![
-            Arc::new(Int64Array::from(swept.asks)),
-            Arc::new(Int64Array::from(swept.log_indexes)),
-            list(Arc::new(Int64Array::from(swept.times)), swept.time_counts),
-            list(Arc::new(Float64Array::from(swept.values)), swept.value_counts),
+            Arc::new(swept.asks.finish()),
+            Arc::new(swept.log_indexes.finish()),
+            list(Arc::new(swept.times.finish()), swept.time_counts),
+            list(Arc::new(swept.values.finish()), swept.value_counts),
         ];
         Ok(list(Arc::new(StructArray::try_new(result_fields(), columns, None)?), lengths))
     }
 
     fn signatures() -> Vec<ArrowFunctionSignature> {
-        let list_of = |fields: Fields| DataType::new_list(DataType::Struct(fields), true);
-        let numbers = |names: &[&str]| {
-            list_of(names.iter().map(|name| Field::new(*name, DataType::Int64, true)).collect())
-        };
-        let takes = vec![DataType::Utf8, numbers(&MOMENT), numbers(&READING), numbers(&CASE)];
-        vec![ArrowFunctionSignature::exact(takes, list_of(result_fields()))]
+        let blocks = || DataType::new_list(DataType::Binary, true);
+        let takes = vec![DataType::Utf8, blocks(), blocks(), blocks()];
+        let gives = DataType::new_list(DataType::Struct(result_fields()), true);
+        vec![ArrowFunctionSignature::exact(takes, gives)]
     }
 }

@@ -25,11 +25,11 @@ const NEWEST: &str = "SELECT name, epoch_us(since), utc_offset_min FROM hearth.c
 pub(super) struct LocalTime(Arc<RwLock<Zone>>);
 
 impl LocalTime {
-    pub(super) fn register(connection: &Connection) -> duckdb::Result<Self> {
+    pub(super) fn register(connection: &Connection, memory_bytes_max: u64) -> duckdb::Result<Self> {
         let this = Self::default();
         register_scalar::<Convert<true>>(connection, "hearth_local_us", &this)?;
         register_scalar::<Convert<false>>(connection, "hearth_utc_us", &this)?;
-        super::sweep_function::register(connection, &this)?;
+        super::sweep_function::register(connection, &this, memory_bytes_max)?;
         this.reload(connection)?;
         Ok(this)
     }

@@ -1,7 +1,8 @@
 //! The aggregates of readings. `hearth_sweep` computes all of them, by sliding windows over an entity's readings.
 //!
-//! It gets the readings from the entity's earliest window on, and of those before only the newest. DuckDB cannot spill
-//! a list to disk, so a recursive query goes through the entities in parts.
+//! It gets the readings from the entity's earliest window on, and of those before only the newest. `hearth_pack`
+//! makes blocks of them, by buckets of entities. DuckDB can spill the blocks to disk, but not the list of a bucket's
+//! blocks, so a recursive query goes through the buckets in parts.
 
 use std::fmt::Write as _;
 
@@ -17,15 +18,14 @@ use super::{
     text,
     windows::Packed,
 };
-use crate::database::sweep_function::SweepOutput;
+use crate::database::{pack_function::BUCKETS, sweep_function::SweepOutput};
 
 /// Longer than any history.
 const LIFE_US: i64 = 1 << 60;
-/// About so many readings are in memory at once. Those of one entity stay together.
-const PART_READINGS: u64 = 1_000_000;
-/// `IS TRUE` keeps DuckDB from making it a semi join, for which it might hash the readings of all parts.
-const IS_IN_PART: &str = "(hash(entity) % (FROM hearth_parts) IN (FROM hearth_part)) IS TRUE";
-const NO_CASES: &str = "SELECT 0, 0, 0, 0, 0, 0 WHERE false";
+/// About so many bytes of blocks and results are in memory at once. Those of one bucket stay together.
+const PART_BYTES: u64 = 32 << 20;
+/// `IS TRUE` keeps DuckDB from making it a semi join, for which it might hash the blocks of all parts.
+const IS_IN_PART: &str = "(bucket % (FROM hearth_parts) IN (FROM hearth_part)) IS TRUE";
 
 /// A feature of readings, as the view defines it.
 pub(super) struct WindowFeature {
@@ -125,9 +125,13 @@ impl Sweeps {
         };
         let reaches: Vec<String> = (0..self.series.len()).map(reach_us).collect();
         let cases = self.series.iter().enumerate().filter_map(|(at, series)| {
-            Some(format!("SELECT {at}, * FROM ({})", series.cases.as_ref()?))
+            Some(format!(
+                "\nUNION ALL SELECT 'cases', unnest(hearth_pack(number, {at}, ask, raised_us, coalesce(event_us, 0), \
+                 coalesce(dismissed_us, 0), of_rule)) FROM ({}) AS c(ask, raised_us, event_us, dismissed_us, of_rule) \
+                 JOIN hearth_moment USING (ask) JOIN hearth_span USING (entity)",
+                series.cases.as_ref()?
+            ))
         });
-        let cases: Vec<String> = cases.chain([NO_CASES.to_owned()]).collect();
         let words: Vec<String> = self.outputs.iter().map(SweepOutput::to_string).collect();
         let has_devices =
             self.outputs.iter().any(|it| it.feature.aggregate.part() == Part::Devices);
@@ -141,9 +145,12 @@ impl Sweeps {
             packed = Packed::of("us", "micros"),
             newest_us = Packed::time_of("newest"),
             newest_micros = Packed::micros_of("newest"),
-            cases = cases.join("\n UNION ALL "),
+            cases = cases.collect::<String>(),
             is_in_part = IS_IN_PART,
-            part_readings = PART_READINGS,
+            // A moment's result has six numbers beside its outputs.
+            moment_bytes = (self.outputs.len() + 6) * size_of::<f64>(),
+            part_bytes = PART_BYTES,
+            buckets = BUCKETS,
             features = text(&words.join(" ")),
         );
     }

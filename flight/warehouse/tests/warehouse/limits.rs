@@ -52,6 +52,29 @@ async fn a_sort_spills_neither_past_its_limit_nor_into_the_reserve() {
     }
 }
 
+/// The sum of what a sweep makes of each key's newest moment. Reading `n` has the value `n`, and the keys take turns.
+fn swept_sum(keys: u32, readings: u32) -> String {
+    format!(
+        "WITH blocks AS (SELECT is_moment, unnest(packed) FROM (\
+         SELECT true AS is_moment, unnest(hearth_pack(range, range, 9000000, 0)) AS packed FROM range({keys}) UNION ALL \
+         SELECT false, unnest(hearth_pack(range % {keys}, 0, range, 0, 1, range * 1000000, 0, 1)) FROM range({readings}))) \
+         SELECT sum(swept.features[1])::BIGINT FROM (SELECT unnest(hearth_sweep('0:sum:1d', moments, readings, [])) AS swept \
+         FROM (SELECT list(block) FILTER (is_moment) AS moments, list(block) FILTER (NOT is_moment) AS readings \
+         FROM blocks GROUP BY bucket))"
+    )
+}
+
+#[tokio::test]
+async fn a_sweep_limits_the_readings_of_one_key_and_not_those_of_all() {
+    let folder = tempfile::tempdir().unwrap();
+    let limits = Settings { memory_bytes_max: 64 << 20, ..settings() };
+    let warehouse = Warehouse::open(&folder.path().join(WAREHOUSE_FILE), limits).unwrap();
+    assert_eq!(number(&warehouse, &swept_sum(1, 524_288)).await, 524_288 * 524_287 / 2);
+    let error = ask(&warehouse, &swept_sum(1, 524_289)).await.unwrap_err();
+    assert!(matches!(&error, Error::TooMuch(why) if why.contains("may hold 524288")), "{error}");
+    assert_eq!(number(&warehouse, &swept_sum(300, 524_289)).await, 524_289 * 524_288 / 2);
+}
+
 /// As nested loops it would compare 250 billion pairs, and run out of time.
 #[tokio::test]
 async fn an_asof_join_of_more_rows_than_expected_is_not_quadratic() {

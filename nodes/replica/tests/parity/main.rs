@@ -82,8 +82,7 @@ async fn made(
     };
     let whole = format!("FROM {}", features_sql(&question));
     // In parts, as if there were millions of readings.
-    let sql =
-        whole.replace("CAST(count(*) // 1000000 + 1 AS UBIGINT) FROM hearth_near", "3::UBIGINT");
+    let sql = whole.replace("// 33554432 + 1,", "* 0 + 3,");
     assert_eq!(sql != whole, whole.contains("hearth_sweep("));
     let answer = street.warehouse.reader().query(&sql, Vec::new()).await;
     let answer = answer.unwrap_or_else(|error| panic!("{error}\n{sql}"));
