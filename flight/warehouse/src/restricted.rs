@@ -44,8 +44,20 @@ fn entity_kinds() -> impl Iterator<Item = (&'static str, String)> {
     lines.filter_map(|line| Some((line.only.as_ref()?.1.as_str(), keys(line)?)))
 }
 
-/// A test that is true for a table's restricted rows and never NULL; `None` if it cannot have any. Its subqueries are
-/// not correlated.
+/// A join that drops the body readings of restricted people from a table; `None` if it has no readings. Unlike a test
+/// with a subquery, it lets DuckDB pass the keys of a later join on to the table's scan.
+pub(crate) fn without_restricted_readings(table: &str) -> Option<String> {
+    let (kind, log_index) = match table {
+        "sensor_event" => ("\"kind\"", "\"log_index\""),
+        "event_correction" => ("\"kind\"", "\"event_index\""),
+        "sample_packet" => ("'acceleration'", "\"log_index\""),
+        _ => return None,
+    };
+    Some(format!(" ANTI JOIN {}", readings_of_any(RESIDENTS, kind, log_index)))
+}
+
+/// A test that is true for a table's other restricted rows and never NULL; `None` if it cannot have any. Its
+/// subqueries are not correlated.
 pub(crate) fn restricted_rows(table: &str) -> Option<String> {
     let lines = belonging(table).filter(|_| !EXEMPT.contains(&table))?;
     let tests = lines.iter().filter_map(|line| {
@@ -66,11 +78,6 @@ pub(crate) fn restricted_rows(table: &str) -> Option<String> {
         "device" => tests.push(format!(
             "\"device_id\" IN (SELECT device_id FROM hearth.civil.device WHERE wearer_key IN ({RESIDENTS}))"
         )),
-        "sensor_event" => tests.push(readings_of_any(RESIDENTS, "\"kind\"")),
-        "event_correction" => {
-            tests.push(readings_of_any(RESIDENTS, "\"kind\"").replace("\"log_index\"", "\"event_index\""));
-        }
-        "sample_packet" => tests.push(readings_of_any(RESIDENTS, "'acceleration'")),
         "score" => tests.extend(entity_kinds().map(|(kind, keys)| {
             format!("{} = {} AND \"entity\" IN ({keys})", EntityKind::parse_sql("\"entity_kind\""), literal(kind))
         })),
@@ -81,14 +88,17 @@ pub(crate) fn restricted_rows(table: &str) -> Option<String> {
                 format!("{of_kind} AND \"entity\" IN ({keys})")
             }));
         }
-        "register_history" => tests.extend([
-            format!("\"register\" <> 'attribution_row' AND {}", in_history("register", "key")),
-            // A device's other wearers keep their versions.
-            format!(
-                "CASE \"register\" WHEN 'device' THEN json_extract_string(\"cells\", 'wearer_key') \
-                 WHEN 'attribution_row' THEN json_extract_string(\"cells\", 'resident_key') END IN ({RESIDENTS})"
-            ),
-        ]),
+        "register_history" => {
+            tests = vec![
+                is_owned_in_history(lines),
+                format!("\"register\" <> 'attribution_row' AND {}", in_history("register", "key")),
+                // A device's other wearers keep their versions.
+                format!(
+                    "CASE \"register\" WHEN 'device' THEN json_extract_string(\"cells\", 'wearer_key') \
+                     WHEN 'attribution_row' THEN json_extract_string(\"cells\", 'resident_key') END IN ({RESIDENTS})"
+                ),
+            ];
+        }
         "row_provenance" => tests.push(in_history("table_name", "row_key")),
         _ => {}
     }
@@ -116,6 +126,20 @@ pub(crate) fn is_of_other_kind(table: &str) -> Option<String> {
     let is_other = format!("{} IN ({})", EntityKind::parse_sql("entity"), others.join(", "));
     let (some, not_all) = (of_model(table, &is_other), of_model(table, &format!("NOT {is_other}")));
     Some(format!("coalesce({some} AND NOT {not_all}, false)"))
+}
+
+/// Whether a row of the history has the key of a restricted owner. Each subquery is a join wherever a statement reads
+/// the history, so all registers share one.
+fn is_owned_in_history(lines: &[Belongs]) -> String {
+    let owners = lines.iter().filter_map(|line| {
+        let register = literal(&line.only.as_ref()?.1);
+        Some(format!("SELECT {register} || ' ' || key FROM ({}) AS owned(key)", keys(line)?))
+    });
+    format!(
+        "{} || ' ' || \"key\" IN ({})",
+        EntityKind::parse_sql("\"register\""),
+        owners.collect::<Vec<_>>().join(" UNION ALL ")
+    )
 }
 
 /// Whether any version of a register's row has named a restricted resident.

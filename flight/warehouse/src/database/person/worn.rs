@@ -44,16 +44,15 @@ fn spans_sql(devices: &str) -> String {
     )
 }
 
-/// A test for the readings of the bodies of those whom a query lists. `kind` is an expression.
-pub(crate) fn readings_of_any(people: &str, kind: &str) -> String {
+/// A table and a condition for a join that matches the readings of the bodies of those whom a query lists. `kind` and
+/// `log_index` are expressions.
+pub(crate) fn readings_of_any(people: &str, kind: &str, log_index: &str) -> String {
     let devices =
         format!("SELECT device FROM ({}) WHERE wearer IN ({people})", attributions("true"));
-    // A correlated subquery would first collect the distinct log indexes of all readings.
     format!(
-        "CASE WHEN \"device_id\" IN ({devices}) THEN len(list_filter(\
-         (SELECT list(span) FROM ({}) AS span WHERE wearer IN ({people})), \
-         lambda it: it.device = \"device_id\" AND it.measure = {kind} \
-         AND \"log_index\" BETWEEN it.first_index AND it.last_index)) > 0 END",
+        "(SELECT device, measure, first_index, last_index FROM ({}) WHERE wearer IN ({people})) AS span \
+         ON span.device = \"device_id\" AND span.measure = {kind} \
+         AND {log_index} BETWEEN span.first_index AND span.last_index",
         spans_sql(&devices)
     )
 }

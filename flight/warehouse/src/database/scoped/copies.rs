@@ -23,7 +23,7 @@ use super::{
 use crate::{
     CATALOG, Error, Parameter, SCHEMA, Sight,
     database::{Relation, engine::NO_LIMIT, layout::sql_type_of},
-    restricted::{is_of_other_kind, restricted_rows},
+    restricted::{is_of_other_kind, restricted_rows, without_restricted_readings},
 };
 
 pub(super) const FEATURES: &str = "feature_current";
@@ -50,6 +50,8 @@ pub(super) struct TableCopy {
     rows: Option<String>,
     /// Which rows are of restricted people or of limited tables.
     restricted: Option<String>,
+    /// The join that drops the body readings of restricted people.
+    anti_join: Option<String>,
     filters: Vec<Filter>,
     /// The statement shows only so many of the first rows.
     first_rows: Option<u64>,
@@ -84,6 +86,7 @@ impl TableCopy {
             columns: columns(&name, &relation.schema, world, sight, found),
             rows,
             restricted: sight.hides_restricted.then(|| restricted_rows(governing)).flatten(),
+            anti_join: without_restricted_readings(governing).filter(|_| sight.hides_restricted),
             filters: filters.cloned().collect(),
             first_rows: found.first_rows.as_ref().filter(|it| it.table == name).map(|it| it.count),
             source: format!("{CATALOG}.{SCHEMA}.{}", identifier(&name)),
@@ -105,6 +108,7 @@ impl TableCopy {
     pub(super) fn with_key_tables(mut self, tables: &mut Vec<KeyTable>) -> Self {
         if self.rows.is_none() {
             self.restricted = self.restricted.map(|test| with_tables(&test, tables));
+            self.anti_join = self.anti_join.map(|join| with_tables(&join, tables));
         }
         self
     }
@@ -120,7 +124,8 @@ impl TableCopy {
 
     /// Whether a column may be needed to decide which rows are seen.
     pub(super) fn tests(&self, column: &str) -> bool {
-        self.rows.iter().chain(&self.restricted).any(|rows| rows.contains(&identifier(column)))
+        let mut tests = self.rows.iter().chain(&self.restricted).chain(&self.anti_join);
+        tests.any(|test| test.contains(&identifier(column)))
     }
 
     pub(super) fn needs_keys(&self) -> bool {
@@ -131,6 +136,10 @@ impl TableCopy {
     pub(super) fn sql(&self, keys: &Keys, bound: Option<&[Parameter]>) -> Result<String, Error> {
         let features = (self.name == FEATURES).then(|| self.features(bound));
         let (table, name) = (features.as_ref().unwrap_or(&self.source), identifier(&self.name));
+        let table = match &self.anti_join {
+            Some(join) => &format!("(FROM {table}{join})"),
+            None => table,
+        };
         let table = match &self.restricted {
             Some(test) => &format!("(FROM {table} WHERE NOT {test})"),
             None => table,

@@ -61,7 +61,9 @@ use crate::{
     Dependencies, Error, Parameter, Sight,
     hidden::{HIDDEN_COLUMNS_KEY, REGIONAL_PAST, REGIONAL_PAST_MARK, WARNING_KEY},
     nearest,
-    restricted::{ENTITIES_PREFIX, restricted_entities, restricted_rows},
+    restricted::{
+        ENTITIES_PREFIX, restricted_entities, restricted_rows, without_restricted_readings,
+    },
     sight::LAKE_INVENTORY,
 };
 
@@ -271,7 +273,8 @@ pub(super) fn scope(
 /// the lists of restricted keys that `features_at` reads.
 fn restrictions(world: &World, found: &Found) -> Result<Vec<Step>, Error> {
     let is_filtered = |name: &&String| {
-        world.table(name).is_some() && (!is_classed(name) || restricted_rows(name).is_some())
+        let filter = restricted_rows(name).or_else(|| without_restricted_readings(name));
+        world.table(name).is_some() && (!is_classed(name) || filter.is_some())
     };
     if let Some(name) = found.qualified.iter().find(is_filtered) {
         return Err(Error::Query(format!(

@@ -43,9 +43,13 @@ pub(super) fn with_tables(test: &str, tables: &mut Vec<KeyTable>) -> String {
         if query == RESIDENTS {
             continue;
         }
-        let name = format!("restricted {}", random_handle());
-        written.extend([&test[copied..pair[1].start], "FROM temp.main.", &identifier(&name), ")"]);
-        tables.push(KeyTable { name, query: query.to_owned() });
+        let table = tables.iter().position(|it| it.query == query).unwrap_or_else(|| {
+            let name = format!("restricted {}", random_handle());
+            tables.push(KeyTable { name, query: query.to_owned() });
+            tables.len() - 1
+        });
+        let name = identifier(&tables[table].name);
+        written.extend([&test[copied..pair[1].start], "FROM temp.main.", &name, ")"]);
         copied = end;
     }
     written + &test[copied..]

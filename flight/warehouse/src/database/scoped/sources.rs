@@ -44,7 +44,9 @@ pub(super) fn tables(
 ) -> Result<Vec<Step>, Error> {
     let named: Vec<String> = found.tables.keys().cloned().collect();
     // Not those below a view, which may be cached and then is not read at all.
-    let is_costly = |(name, uses): &(&String, &usize)| **uses > 1 || *name == "register_history";
+    let is_costly = |(name, uses): &(&String, &usize)| {
+        **uses > 1 || ["register_history", "sensor_event"].contains(&name.as_str())
+    };
     let costly: Vec<String> =
         found.tables.iter().filter(is_costly).map(|it| it.0.clone()).collect();
     let mut key_tables = Vec::new();
