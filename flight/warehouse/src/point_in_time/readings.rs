@@ -101,12 +101,14 @@ fn attribute(
     let from = if entity == EntityKind::Resident {
         homes(sql, through, events);
         wearers(sql, through);
+        // The scans of the events read only the keys that these joins ask for. DuckDB gives that up if a join also
+        // compares a computed column, which `IS TRUE` hides, or if the scans are alike, which `IS NOT NULL` prevents.
         let mut from = "SELECT e.*, coalesce(e.place <= b.since, true) AS is_own \
          FROM (SELECT h.entity, e.* FROM hearth_home AS h JOIN hearth_event AS e \
-         ON e.dwelling_id = h.dwelling AND e.place > h.since AND e.place <= h.until) AS e \
+         ON e.dwelling_id IS NOT NULL AND e.dwelling_id = h.dwelling AND (e.place > h.since AND e.place <= h.until) IS TRUE) AS e \
          LEFT JOIN hearth_body AS b USING (device_id, kind) \
          UNION ALL SELECT w.entity, e.*, true FROM hearth_worn AS w JOIN hearth_event AS e \
-         ON e.device_id = w.device_id AND e.kind = w.kind AND e.place > w.since AND e.place <= w.until"
+         ON e.device_id = w.device_id AND e.kind = w.kind AND (e.place > w.since AND e.place <= w.until) IS TRUE"
             .to_owned();
         if has_records {
             let _ = write!(

@@ -15,5 +15,6 @@ mod past;
 mod quoting;
 mod reading;
 mod recording;
+mod restricted;
 mod sla;
 mod unseen;

@@ -1,0 +1,147 @@
+//! What a restriction hides of readings and of the history, and what one row of `features_at` reads of them.
+
+use std::{path::Path, sync::Arc};
+
+use arrow::array::AsArray as _;
+use schema::table::{Cell, Table};
+use warehouse::{Recording, Sight, Warehouse, expand_features_at};
+
+use crate::folder::{open, table};
+
+/// 2026-12-01T00:00 UTC.
+const START_US: i64 = 1_796_083_200_000_000;
+
+/// A row with those of the cells that the table has.
+fn row(table: &Table, cells: &[(&str, Cell)]) -> Vec<Cell> {
+    let cell = |name| cells.iter().find(|it| it.0 == name).map_or(Cell::Null, |it| it.1.clone());
+    table.columns.iter().map(|column| cell(column.name)).collect()
+}
+
+/// `r1` and `r2` live in `d1` and `d2`. `r2` is restricted, and wears the watch in the entries 10 to 19, `r1` after
+/// them. Each of 100 homes has 200 openings of its door.
+fn district(folder: &Path) -> Warehouse {
+    let worn = |kind: &str, wearer: &str| {
+        format!(r#"{{"device_id":"watch","kind":"{kind}","resident_key":"{wearer}"}}"#)
+    };
+    let (history, events) = (table("register_history"), table("sensor_event"));
+    let version = |(register, key, log_index, cells): (&str, &str, i64, String)| {
+        let cells = [
+            ("register", Cell::text(register)),
+            ("key", Cell::text(key)),
+            ("log_index", Cell::Int(log_index)),
+            ("seq", Cell::Int(0)),
+            ("events_before", Cell::Int(0)),
+            ("recv_ts", Cell::Time(START_US)),
+            ("cells", Cell::Text(cells)),
+        ];
+        row(history, &cells)
+    };
+    let versions = [
+        ("resident", "r1", 1, r#"{"household_id":"h1"}"#.to_owned()),
+        ("resident", "r2", 1, r#"{"household_id":"h2"}"#.to_owned()),
+        ("household", "h1", 1, r#"{"dwelling_id":"d1"}"#.to_owned()),
+        ("household", "h2", 1, r#"{"dwelling_id":"d2"}"#.to_owned()),
+        ("health_summary", "r2", 1, "{}".to_owned()),
+        ("building", "r2", 1, "{}".to_owned()),
+        ("attribution_row", "gait", 10, worn("gait_speed", "r2")),
+        ("attribution_row", "gait", 20, worn("gait_speed", "r1")),
+        ("attribution_row", "samples", 10, worn("acceleration", "r2")),
+        ("attribution_row", "samples", 20, worn("acceleration", "r1")),
+    ];
+    let reading = |table: &Table, device: &str, home: &str, kind: &str, index: i64| {
+        let is_correction = table.name == "event_correction";
+        let cells = [
+            ("source", Cell::text(table.name)),
+            ("device_id", Cell::text(device)),
+            ("dwelling_id", Cell::text(home)),
+            ("kind", Cell::text(kind)),
+            ("value", Cell::Real(1.0)),
+            ("ts", Cell::Time(START_US + index)),
+            ("recv_ts", Cell::Time(START_US + index)),
+            ("event_id", Cell::Text(format!("{kind} {index}"))),
+            ("event_index", Cell::Int(index)),
+            ("log_index", Cell::Int(if is_correction { 30 } else { index })),
+        ];
+        row(table, &cells)
+    };
+    let of_watch = |name: &str| {
+        let rows = [9, 10, 19, 20].map(|at| reading(table(name), "watch", "d2", "gait_speed", at));
+        (table(name), rows.to_vec().into())
+    };
+    let door = |at: i64| reading(events, "door", &format!("d{}", at % 100), "door", 25);
+    let others = (0..20_000).map(door).chain([reading(events, "watch", "d2", "battery", 15)]);
+    let person = |name: &str, key: &str, household: &str| {
+        let cells = [("resident_key", Cell::text(key)), ("household_id", Cell::text(household))];
+        (table(name), vec![row(table(name), &cells)].into())
+    };
+    let appends = vec![
+        (history, versions.map(version).to_vec().into()),
+        (events, others.collect()),
+        of_watch("sensor_event"),
+        of_watch("event_correction"),
+        of_watch("sample_packet"),
+        person("resident", "r1", "h1"),
+        person("resident", "r2", "h2"),
+        person("restriction", "r2", ""),
+    ];
+    let warehouse = open(folder);
+    warehouse.record(&Recording { through: 40, appends, ..Recording::default() }).unwrap();
+    warehouse
+}
+
+/// The texts of a result's last column.
+async fn texts(warehouse: &Warehouse, sight: &Sight, sql: &str) -> Vec<String> {
+    let answer = warehouse.reader().seen_by(sight).query(sql, Vec::new()).await.expect(sql);
+    let batches = answer.collect().await.unwrap();
+    let columns = batches.iter().map(|it| it.column(it.num_columns() - 1).as_string::<i32>());
+    columns.flatten().flatten().map(str::to_owned).collect()
+}
+
+#[tokio::test]
+async fn body_readings_are_hidden_while_a_restricted_person_wore_the_device() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = district(folder.path());
+    let sight = Sight { hides_restricted: true, ..Sight::all() };
+    for (name, seen) in [
+        ("sensor_event", &["battery 15", "gait_speed 20", "gait_speed 9"][..]),
+        ("event_correction", &["gait_speed 20", "gait_speed 9"]),
+        ("sample_packet", &["gait_speed 20", "gait_speed 9"]),
+    ] {
+        let sql = format!("SELECT event_id FROM {name} WHERE device_id = 'watch' ORDER BY 1");
+        assert_eq!(texts(&warehouse, &sight, &sql).await, seen, "{name}");
+    }
+    let sql = "SELECT concat_ws(' ', register, key, log_index) FROM register_history ORDER BY 1";
+    let seen = [
+        "attribution_row gait 20",
+        "attribution_row samples 20",
+        "building r2 1",
+        "household h1 1",
+        "resident r1 1",
+    ];
+    assert_eq!(texts(&warehouse, &sight, sql).await, seen);
+    let past_the_filter =
+        warehouse.reader().seen_by(&sight).check("FROM hearth.sensor_event").await;
+    assert!(past_the_filter.unwrap_err().to_string().contains("while anybody is restricted"));
+}
+
+#[tokio::test]
+async fn one_row_of_features_scans_only_its_own_home_and_device() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = district(folder.path());
+    let view = |name: &str| {
+        let mut views = features::builtin::views().unwrap().into_iter();
+        Ok((Arc::new(views.find(|it| it.name() == name).unwrap()), Vec::new()))
+    };
+    let asked = "SELECT door_n_1d::INT::VARCHAR FROM \
+                 features_at('fall_risk', (SELECT 'r1', TIMESTAMPTZ '2026-12-01 06:00:00Z'))";
+    for hides_restricted in [false, true] {
+        let sight = Sight { hides_restricted, ..Sight::all() };
+        let sql = expand_features_at(&sight, asked, &view).unwrap();
+        assert_eq!(texts(&warehouse, &sight, &sql).await, ["200"]);
+        let explain = format!("EXPLAIN (ANALYZE, FORMAT JSON) {sql}");
+        let plan = texts(&warehouse, &sight, &explain).await.concat();
+        for filter in ["dwelling_id='d1'", "device_id='watch'"] {
+            assert!(plan.contains(filter), "{hides_restricted}: no scan has {filter}");
+        }
+    }
+}
