@@ -121,17 +121,16 @@ impl Sighting {
     /// The residents in a batch who were in none before.
     fn new_people(&mut self, batch: &RecordBatch) -> BTreeSet<String> {
         let schema = batch.schema();
-        let columns = schema.fields().iter().zip(batch.columns());
-        let named = columns.filter(|(field, _)| self.touched.names_people(field.name()));
+        let names: Vec<&str> = schema.fields().iter().map(|it| it.name().as_str()).collect();
+        let columns = batch.columns().iter().enumerate();
+        let named = columns.filter(|(at, _)| self.touched.names_people(names[*at]));
         let mut found = BTreeSet::new();
-        for (field, column) in named {
+        for (at, column) in named {
             let values = column.as_list_opt::<i32>().map_or(column, |lists| lists.values());
             let Some(keys) = values.as_string_opt::<i32>() else { continue };
             // Without its kind in the answer, a key counts as a resident's.
-            let mixed = self.touched.mixed_keys.as_ref();
-            let mixed = mixed.filter(|it| it.key_column == *field.name());
-            let kinds = mixed.and_then(|it| batch.column_by_name(&it.kind_column));
-            let kinds = kinds.and_then(|it| it.as_string_opt::<i32>());
+            let mixed = self.touched.mixed_keys(&names, at);
+            let kinds = mixed.and_then(|it| batch.column(it.kind_at).as_string_opt::<i32>());
             let kinds = mixed.zip(kinds.filter(|it| it.len() == keys.len()));
             for (row, key) in keys.iter().enumerate() {
                 let is_other = kinds.is_some_and(|(mixed, it)| mixed.is_other(it.value(row)));

@@ -87,8 +87,12 @@ impl Dependencies {
         computed
     }
 
+    pub(crate) fn columns(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
     pub fn names(&self) -> String {
-        self.0.keys().map(String::as_str).collect::<Vec<_>>().join(", ")
+        self.columns().collect::<Vec<_>>().join(", ")
     }
 
     /// The refusal of something that needs these columns.

@@ -3,7 +3,9 @@
 //! Hidden columns are NULL whatever this module finds. It exists so that nobody takes a result that was computed from
 //! those NULLs for a fact. Where a name is ambiguous it reports too many dependencies, not too few.
 //!
-//! The same walk finds the results that are local times.
+//! The same walk finds the results that are local times, and the [keys] that may be no resident's.
+
+pub(super) mod keys;
 
 use std::collections::BTreeMap;
 
@@ -47,12 +49,26 @@ struct Relation {
     rows: Dependencies,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Follows {
+    /// Whatever depends on columns above this class.
+    Hidden(Class),
+    /// The values of local times.
+    LocalTimes,
+    /// Every column, apart for each use of its table.
+    Origins,
+}
+
 struct Tracer<'a> {
     connection: &'a Connection,
     world: &'a World,
-    class: Class,
-    /// It follows the values of local times, and not what depends on hidden columns.
-    follows_local: bool,
+    follows: Follows,
+    /// How many tables were met.
+    sources: usize,
+    /// The origins that each comparison or call brings together.
+    compared: Vec<Dependencies>,
+    /// A column may have values of an unknown origin, or a row those of other rows.
+    has_lost_origins: bool,
     views: BTreeMap<String, Relation>,
     /// The tables of WITH and the columns that are in reach, the innermost last.
     ctes: Vec<(String, Relation)>,
@@ -69,7 +85,7 @@ pub(in crate::database) fn trace(
     if class == Class::Sensitive {
         return Ok(Lineage::default());
     }
-    let mut tracer = Tracer::new(connection, world, class);
+    let mut tracer = Tracer::new(connection, world, Follows::Hidden(class));
     let Relation { columns, rows } = tracer.query(&tree["statements"][0]["node"])?;
     let columns = columns.into_iter().filter(|column| !column.needs.is_empty());
     Ok(Lineage { columns: columns.map(|column| (column.name, column.needs)).collect(), rows })
@@ -90,8 +106,7 @@ pub(in crate::database) fn local_times(
     }
     // The statement's own connection is busy with its rows.
     let (connection, world) = (pool.apart()?, pool.world());
-    let mut tracer = Tracer::new(&connection, &world, Class::Sensitive);
-    tracer.follows_local = true;
+    let mut tracer = Tracer::new(&connection, &world, Follows::LocalTimes);
     let columns = tracer.query(&tree_of(&connection, sql)?["statements"][0]["node"])?.columns;
     times.retain(|at| {
         if columns.len() == fields.len() {
@@ -106,9 +121,19 @@ pub(in crate::database) fn local_times(
 }
 
 impl<'a> Tracer<'a> {
-    fn new(connection: &'a Connection, world: &'a World, class: Class) -> Self {
-        let (views, ctes, scopes) = Default::default();
-        Self { connection, world, class, follows_local: false, views, ctes, scopes }
+    fn new(connection: &'a Connection, world: &'a World, follows: Follows) -> Self {
+        let (sources, compared, has_lost_origins, views, ctes, scopes) = Default::default();
+        Self {
+            connection,
+            world,
+            follows,
+            sources,
+            compared,
+            has_lost_origins,
+            views,
+            ctes,
+            scopes,
+        }
     }
 
     fn query(&mut self, node: &Value) -> Result<Relation, Error> {
@@ -140,6 +165,7 @@ impl<'a> Tracer<'a> {
     }
 
     fn set_operation(&mut self, node: &Value) -> Result<Relation, Error> {
+        self.has_lost_origins = true;
         let mut result = self.query(&node["left"])?;
         if node["type"] == "RECURSIVE_CTE_NODE" {
             self.ctes.push((name(&node["cte_name"]), result.clone().renamed(&node["aliases"])));
@@ -231,8 +257,9 @@ impl<'a> Tracer<'a> {
     }
 
     fn source(&mut self, from: &Value) -> Result<Relation, Error> {
-        let mut relation = Relation::default();
-        match text(&from["type"]) {
+        let (mut relation, kind) = (Relation::default(), text(&from["type"]));
+        self.has_lost_origins |= ["TABLE_FUNCTION", "PIVOT", "SHOW_REF"].contains(&kind);
+        match kind {
             "JOIN" => relation = self.join(from)?,
             "BASE_TABLE" => relation = self.table(from)?,
             "SUBQUERY" => relation = self.query(&from["subquery"]["node"])?,
@@ -259,20 +286,22 @@ impl<'a> Tracer<'a> {
         if let Some(known) = cte.map(|(_, relation)| relation).or_else(|| self.views.get(&table)) {
             return Ok(known.clone());
         }
-        if let Some(sql) = definition(&table).filter(|_| !is_classed(&table) && !self.follows_local)
-        {
+        let opens_view = matches!(self.follows, Follows::Hidden(_)) && !is_classed(&table);
+        if let Some(sql) = definition(&table).filter(|_| opens_view) {
             let mut view = self.query(&tree_of(self.connection, sql)?["statements"][0]["node"])?;
             view.attribute_to(&table);
             self.views.insert(table, view.clone());
             return Ok(view);
         }
+        self.sources += 1;
         let fields = self.world.table(&table).into_iter().flat_map(|it| it.schema.fields().iter());
         let columns = fields.map(|field| {
-            let is_hidden = self.world.class(&table, field.name()) > self.class;
-            let needs = if is_hidden {
-                Dependencies::on(&table, field.name())
-            } else {
-                Dependencies::default()
+            let needs = match self.follows {
+                Follows::Hidden(class) if self.world.class(&table, field.name()) > class => {
+                    Dependencies::on(&table, field.name())
+                }
+                Follows::Origins => keys::origin(self.sources, &table, field.name()),
+                _ => Dependencies::default(),
             };
             Column { name: field.name().to_lowercase(), needs, ..Column::default() }
         });
@@ -291,7 +320,9 @@ impl<'a> Tracer<'a> {
                 || items(&join["using_columns"]).iter().any(|key| name(key) == column.name);
             if is_key && let Some(left) = columns.iter().find(|left| left.name == column.name) {
                 column.is_merged = true;
-                rows.compute_with(&merged([left, &*column]));
+                let both = merged([left, &*column]);
+                rows.compute_with(&both);
+                self.compared.push(both);
             }
         }
         let width = columns.len();
@@ -330,7 +361,7 @@ impl<'a> Tracer<'a> {
                     self.scopes.last().and_then(|inputs| nth(inputs, &value["index"])),
                 ));
             }
-            _ if self.follows_local => return self.local_value(value),
+            _ if self.follows == Follows::LocalTimes => return self.local_value(value),
             "SUBQUERY" => {
                 let inner = self.query(&value["subquery"]["node"])?;
                 needs.compute_with(&if value["subquery_type"] == "EXISTS" {
@@ -345,6 +376,11 @@ impl<'a> Tracer<'a> {
                     needs.compute_with(&self.expression(child)?);
                 }
             }
+        }
+        let is_call = ["COMPARISON", "BETWEEN", "OPERATOR", "FUNCTION", "SUBQUERY"]
+            .contains(&text(&value["class"]));
+        if is_call && self.follows == Follows::Origins {
+            self.compared.push(needs.clone());
         }
         Ok(needs)
     }

@@ -191,8 +191,9 @@ pub(super) fn touched(
     statement: &Checked,
 ) -> Result<Touched, Error> {
     let mut found = Found::trusting();
-    found.look_through(&tree_of(connection, statement.sql())?)?;
-    Ok(Touched::of(connection, &found, world))
+    let tree = tree_of(connection, statement.sql())?;
+    found.look_through(&tree)?;
+    Ok(Touched::of(connection, &found, world, &tree))
 }
 
 /// Finds out how a statement runs that the guard let through, and what was taken out of it: now, or as of a moment.
@@ -225,7 +226,7 @@ pub(super) fn scope(
     }?;
     found.look_through(&tree)?;
     found.first_rows = narrow::first_rows(&tree).filter(|_| apart.is_empty());
-    let touched = Touched::of(connection, &found, world);
+    let touched = Touched::of(connection, &found, world, &tree);
     if !(touched.tables.iter().all(|table| table == LAKE_INVENTORY) && apart.is_empty()) {
         sight.check_free_sql()?;
     }

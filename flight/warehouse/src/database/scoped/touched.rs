@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use duckdb::Connection;
 use schema::EntityKind;
-use schema::dictionary::{Owner, belonging, is_classed};
+use schema::dictionary::{Belongs, Owner, belonging, is_classed};
 use schema::lake::SEALED_TABLE;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use super::{World, functions::PORTRAIT, tree::Found};
+use super::{World, functions::PORTRAIT, lineage::keys::mixed_keys, tree::Found};
 use crate::database::lake::has_readings;
 use crate::restricted::is_of_other_kind;
 
@@ -22,30 +23,49 @@ pub struct Touched {
     /// It reads one table once, so a row is about the person whose key it has and nobody else.
     pub is_single_table: bool,
     people: BTreeSet<String>,
-    /// Set if it reads one table, whose keys are not all those of residents.
-    pub mixed_keys: Option<MixedKeys>,
+    mixed_keys: Vec<MixedKeys>,
 }
 
-/// A column with the keys of several kinds of entities, and the column that tells them apart.
+/// A column of an answer with the keys of several kinds of entities, and the column that tells them apart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MixedKeys {
-    pub key_column: String,
-    pub kind_column: String,
+    /// The columns that the answer is expected to have.
+    names: Vec<String>,
+    key_at: usize,
+    pub kind_at: usize,
     /// The models that score no residents, if the kind is that of a row's model.
     other_models: Option<BTreeSet<String>>,
 }
 
+/// The columns in which a table has the keys of its rows' residents.
+fn resident_lines(table: &str) -> impl Iterator<Item = &'static Belongs> + use<> {
+    belonging(table).unwrap_or_default().iter().filter(|line| line.owner == Owner::Resident)
+}
+
+/// Whether a table's column may have keys of residents.
+pub(super) fn names_people(table: &str, column: &str) -> bool {
+    PEOPLE.contains(&column) || resident_lines(table).any(|line| line.column == column)
+}
+
 impl MixedKeys {
-    /// `None` also if the statement gives one of these names to something else.
-    fn of(connection: &Connection, found: &Found, table: &str) -> Option<Self> {
-        let line = belonging(table)?.iter().find(|line| line.owner == Owner::Resident)?;
-        let (kind_column, other_models) = match &line.only {
-            Some((column, _)) => (column.clone(), None),
-            None if table == "decision_review" => return None,
-            None => ("model".to_owned(), Some(models(connection, &is_of_other_kind(table)?).ok()?)),
-        };
-        let is_taken = found.renamed.iter().any(|(_, to)| *to == line.column || *to == kind_column);
-        (!is_taken).then(|| Self { key_column: line.column.clone(), kind_column, other_models })
+    /// The column that says whether a table's key is a resident's, if it need not be.
+    pub(super) fn kind_column(table: &str, key_column: &str) -> Option<&'static str> {
+        match &resident_lines(table).find(|line| line.column == key_column)?.only {
+            Some((column, _)) => Some(column),
+            None if table == "decision_review" => None,
+            None => is_of_other_kind(table).map(|_| "model"),
+        }
+    }
+
+    pub(super) fn new(
+        connection: &Connection,
+        table: &str,
+        names: Vec<String>,
+        key_at: usize,
+        kind_at: usize,
+    ) -> Option<Self> {
+        let other_models = is_of_other_kind(table).map(|test| models(connection, &test));
+        Some(Self { names, key_at, kind_at, other_models: other_models.transpose().ok()? })
     }
 
     /// Whether a row with this text in the kind's column is known to have no resident's key.
@@ -64,7 +84,7 @@ fn models(connection: &Connection, test: &str) -> duckdb::Result<BTreeSet<String
 }
 
 impl Touched {
-    pub(super) fn of(connection: &Connection, found: &Found, world: &World) -> Self {
+    pub(super) fn of(connection: &Connection, found: &Found, world: &World, tree: &Value) -> Self {
         let named = found
             .tables
             .keys()
@@ -73,19 +93,21 @@ impl Touched {
         let known: BTreeSet<&str> = named.filter(|name| world.table(name).is_some()).collect();
         let mut tables: Vec<String> = known.into_iter().map(str::to_owned).collect();
         let mut people: BTreeSet<String> = PEOPLE.map(str::to_owned).into();
-        for table in tables.iter().filter(|table| is_classed(table)) {
-            let lines = belonging(table).unwrap_or_default().iter();
-            let of_people = lines.filter(|line| line.owner == Owner::Resident);
-            people.extend(of_people.map(|line| line.column.clone()));
-        }
+        people.extend(tables.iter().flat_map(|it| resident_lines(it)).map(|it| it.column.clone()));
         if found.functions.contains(PORTRAIT) {
             tables.push(PORTRAIT.to_owned());
         }
         let is_single_table = found.qualified.is_empty()
             && found.tables.values().sum::<usize>() == 1
             && matches!(&tables[..], [table] if is_classed(world.site.governing(table)));
-        let only = tables.first().filter(|_| is_single_table && world.city.is_none());
-        let mixed_keys = only.and_then(|table| MixedKeys::of(connection, found, table));
+        let has_mixed_keys = |table: &String| {
+            resident_lines(table).any(|line| MixedKeys::kind_column(table, &line.column).is_some())
+        };
+        let is_traced = tables.iter().any(has_mixed_keys)
+            && world.city.is_none()
+            && found.qualified.is_empty()
+            && found.named.iter().all(|name| found.tables.get(name).is_none_or(|uses| *uses == 1));
+        let mixed_keys = if is_traced { mixed_keys(connection, world, tree) } else { Vec::new() };
         // Under another name they are the same keys, also when they are renamed twice.
         loop {
             let renamed = found.renamed.iter().filter(|(from, _)| people.contains(from));
@@ -101,5 +123,16 @@ impl Touched {
     /// Whether a column of the answer has keys of residents.
     pub fn names_people(&self, column: &str) -> bool {
         self.people.contains(&column.to_lowercase())
+    }
+
+    /// What tells the kinds apart in the column at a position, of an answer whose columns have these names.
+    pub fn mixed_keys(&self, names: &[&str], at: usize) -> Option<&MixedKeys> {
+        self.mixed_keys.iter().find(|it| {
+            let is_expected = |at: usize| names[at].eq_ignore_ascii_case(&it.names[at]);
+            it.key_at == at
+                && it.names.len() == names.len()
+                && is_expected(at)
+                && is_expected(it.kind_at)
+        })
     }
 }

@@ -227,6 +227,32 @@ def test_the_access_log_names_no_resident_for_a_card_with_their_key(site):
         assert entries and sorted({key for it in entries for key in it["people"]}) == named
 
 
+def test_a_join_names_no_resident_for_a_card_with_their_key(site):
+    site.owner.load(resident=[{"resident_key": "9", "household_id": "h01", "status": "living"}])
+    model = deploy(site, "nine", 1)
+    score_and_judge(model, "card_id", [9])
+    logged(site, "nine", 1)
+    site.owner.secure.wait_recorded()
+    own = "(FROM served_score WHERE model = 'nine')"
+    outcomes = "JOIN decision_outcome o USING (model, version, request_id, row_index, entity)"
+    for at, (sql, named) in enumerate([
+        (f"SELECT model, entity, o.observed FROM {own} s {outcomes}", []),
+        (f"SELECT s.*, o.observed FROM {own} s {outcomes}", []),
+        (f"WITH s AS {own} SELECT s.entity AS card, s.model FROM s JOIN model_version v ON v.model = s.model", []),
+        (f"SELECT s.model, s.entity, r.resident_key FROM {own} s, resident r WHERE r.resident_key = 'r00'", ["r00"]),
+        # It shows the resident's row.
+        (f"SELECT s.model, s.entity, r.status FROM {own} s JOIN resident r ON r.resident_key = s.entity", ["9"]),
+        # The model is that of another row.
+        (f"SELECT b.model, a.entity FROM {own} a, {own} b", ["9"]),
+        (f"WITH s AS {own} SELECT b.model, a.entity FROM s a, s b", ["9"]),
+        (f"SELECT model, entity FROM {own} UNION ALL SELECT 'nine', entity FROM {own}", ["9"]),
+    ]):
+        with connect(site.owner.account(f"joins{at}", "data_scientist")) as h:
+            assert len(h.sql(sql)), sql
+        entries = site.owner.secure.sql(f"SELECT people FROM access_log WHERE who = 'joins{at}' AND action = 'query'")
+        assert entries and sorted({key for it in entries for key in it["people"]}) == named, sql
+
+
 def test_a_street_reviews_a_decision_about_its_device_whoever_has_that_key(site):
     site.owner.load(device=[{"device_id": "d9", "dwelling_id": "w01", "kind": "sos"}],
                     resident=[{"resident_key": "d9", "status": "living"}])
