@@ -32,6 +32,8 @@ pub enum Link {
     OwnReadings,
     /// Readings of a shared home that are of no known person's body.
     SharedHome,
+    /// Corrected readings that this link found in `sensor_event` when they came.
+    OldReadings(&'static Self),
     /// History that names the person as a device's wearer.
     Wearing,
     /// History of the devices in a home that the person had alone.
@@ -129,7 +131,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("register_history", Link::Versions { erased: true }, Fate::Erase),
     ("row_provenance", Link::Provenance { erased: true }, Fate::Erase),
     ("sensor_event", Link::OwnReadings, Fate::Erase),
-    ("event_correction", Link::OwnReadings, Fate::Erase),
+    ("event_correction", Link::OldReadings(&Link::OwnReadings), Fate::Erase),
     ("event_record", OWN, Fate::Erase),
     ("event_correction", OWN, Fate::Erase),
     ("sample_packet", Link::OwnReadings, Fate::Erase),
@@ -192,7 +194,7 @@ pub const RULES: &[(&str, Link, Fate)] = &[
     ("household", Link::SharedHousehold, SHARED),
     ("hardship", Link::SharedHousehold, SHARED),
     ("sensor_event", Link::SharedHome, SHARED),
-    ("event_correction", Link::SharedHome, SHARED),
+    ("event_correction", Link::OldReadings(&Link::SharedHome), SHARED),
     ("sample_packet", Link::SharedHome, SHARED),
     ("dwelling", Link::Dwelling, PROPERTY),
     ("address", Link::Dwelling, PROPERTY),

@@ -213,15 +213,6 @@ impl Subject {
     }
 
     fn condition(&self, table: &str, link: Link) -> String {
-        if table == "event_correction" && matches!(link, Link::OwnReadings | Link::SharedHome) {
-            // An old version is whose it was when it came.
-            let test = self.condition("sensor_event", link);
-            return if test == "false" {
-                test
-            } else {
-                format!("(SELECT {test} FROM (SELECT event_index AS log_index))")
-            };
-        }
         let (Self { own, shared, .. }, key) = (self, literal(&self.key));
         match link {
             Link::Person(columns) => {
@@ -237,6 +228,10 @@ impl Subject {
                 &during(&shared.stays, "dwelling_id", false),
                 &any(self.spans.iter().map(|it| it.rows(table))),
             ),
+            Link::OldReadings(link) => match self.condition("sensor_event", *link) {
+                test if test == "false" => test,
+                test => format!("(SELECT {test} FROM (SELECT event_index AS log_index))"),
+            },
             Link::Wearing => format!(
                 "register IN ('device', 'attribution_row') AND if(register = 'device', {}, {})",
                 has_cell(civil::WEARER, &self.key),

@@ -1,5 +1,7 @@
 //! The copies and views that stand for the tables of a statement, in the order in which they are made.
 
+use std::collections::BTreeSet;
+
 use duckdb::Connection;
 use schema::dictionary::is_classed;
 use schema::sql::identifier;
@@ -16,6 +18,14 @@ use super::{
     tree::{Found, tree_of},
 };
 use crate::{Error, Sight};
+
+/// A table or a view that a statement reads.
+struct Source {
+    name: String,
+    /// The text of a view that is made anew, and what that text reads.
+    view: Option<String>,
+    below: Vec<String>,
+}
 
 /// The statements after which these tables and views have the site's columns and no restricted people. Call it on a
 /// deep stack.
@@ -55,15 +65,11 @@ pub(super) fn tables(
     let is_stored = |name: &str| is_classed(name) || world.city.is_some() && is_published(name);
     let sees_all_rows = !sight.hides_restricted && sight.regions.is_none();
     let is_whole = |name: &str| is_stored(name) || is_cached(name) && sees_all_rows;
-    // What is needed even if today's population is cached.
-    let (is_leaf, mut needed) = (|name: &str| is_whole(name) || name == cached::TODAY, Vec::new());
     let can_skip = is_cached(cached::TODAY) && !sees_all_rows;
     for name in &named {
-        if can_skip {
-            add(connection, world, (name, &is_leaf), &mut Found::trusting(), &mut needed)?;
-        }
         add(connection, world, (name, &is_whole), &mut found, &mut order)?;
     }
+    let needed = needed_beside_today(&named, &order);
     // Only now is it known which columns all of them read.
     let mut step = |(name, view): (String, Option<String>)| {
         if is_cached(&name) {
@@ -93,8 +99,8 @@ pub(super) fn tables(
         Some(source.map(|source| Step::Copy(copy.out_of(source))))
     };
     let (mut steps, mut below) = (Vec::new(), Vec::new());
-    for (name, view) in order {
-        let is_skipped = can_skip && needed.iter().all(|(other, _)| *other != name);
+    for Source { name, view, .. } in order {
+        let is_skipped = can_skip && !needed.contains(&name);
         let is_today = name == cached::TODAY;
         let Some(mut made) = step((name, view)).transpose()? else { continue };
         if let (Step::Cached(view, _), true) = (&mut made, is_today) {
@@ -105,28 +111,64 @@ pub(super) fn tables(
     Ok(key_tables.into_iter().map(Step::RestrictedKeys).chain(steps).collect())
 }
 
+/// What a statement needs even if today's population is cached.
+fn needed_beside_today(named: &[String], order: &[Source]) -> BTreeSet<String> {
+    let mut needed: BTreeSet<String> = named.iter().cloned().collect();
+    for Source { name, below, .. } in order.iter().rev() {
+        if name != cached::TODAY && needed.contains(name) {
+            needed.extend(below.iter().cloned());
+        }
+    }
+    needed
+}
+
 /// Adds a table after those below it. A view that `is_whole` is read as it is, without these.
 fn add(
     connection: &Connection,
     world: &World,
     (name, is_whole): (&str, &dyn Fn(&str) -> bool),
     found: &mut Found,
-    order: &mut Vec<(String, Option<String>)>,
+    order: &mut Vec<Source>,
 ) -> Result<(), Error> {
-    if world.table(name).is_none() || order.iter().any(|(known, _)| known == name) {
+    if world.table(name).is_none() || order.iter().any(|known| known.name == name) {
         return Ok(());
     }
     let text = definition(name).filter(|_| !is_whole(name));
     let text = text.map(|text| of_copies(text, &|name| world.is_ours(name)).into_owned());
+    let mut own = Found::trusting();
     if let Some(text) = &text {
         let tree = tree_of(connection, text)?;
         found.trust(&tree)?;
-        let mut own = Found::trusting();
         own.look_through(&tree)?;
-        for below in own.tables.keys() {
-            add(connection, world, (below, is_whole), found, order)?;
-        }
     }
-    order.push((name.to_owned(), text));
+    let below: Vec<String> = own.tables.into_keys().collect();
+    for table in &below {
+        add(connection, world, (table, is_whole), found, order)?;
+    }
+    order.push(Source { name: name.to_owned(), view: text, below });
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_below_the_population_is_needed_only_if_something_else_reads_it() {
+        let source = |name: &str, below: &[&str]| Source {
+            name: name.to_owned(),
+            view: None,
+            below: below.iter().map(|it| (*it).to_owned()).collect(),
+        };
+        let order = [
+            source("resident", &[]),
+            source("household", &[]),
+            source("inner", &["household"]),
+            source(cached::TODAY, &["resident", "inner"]),
+            source("outer", &[cached::TODAY, "inner"]),
+        ];
+        let needed = |name: &str| Vec::from_iter(needed_beside_today(&[name.to_owned()], &order));
+        assert_eq!(needed(cached::TODAY), [cached::TODAY]);
+        assert_eq!(needed("outer"), ["household", "inner", "outer", cached::TODAY]);
+    }
 }

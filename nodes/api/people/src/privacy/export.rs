@@ -38,7 +38,10 @@ pub(super) fn records(
             async move {
                 let shared = matches!(
                     selection.link,
-                    Link::SharedHome | Link::SharedHousehold | Link::Mention(_)
+                    Link::SharedHome
+                        | Link::OldReadings(Link::SharedHome)
+                        | Link::SharedHousehold
+                        | Link::Mention(_)
                 );
                 let (table, batches) =
                     (selection.table.name, warehouse.export_selection(&selection).await?);
