@@ -9,7 +9,7 @@ use super::{
     guard::Checked,
     parameter::parameter_count,
     pool::Pool,
-    query::{Head, begin, classify, execute},
+    query::{Head, PLANNED_ONCE, begin, classify, execute},
     scoped::Scoped,
     shown::{renamed, with_log_index},
 };
@@ -27,6 +27,16 @@ pub(super) fn describe_at(
     statement: &Checked,
     given: Option<Vec<Parameter>>,
 ) -> Result<Head, Error> {
+    if statement.is_long()
+        && given.as_ref().is_none_or(Vec::is_empty)
+        && parameter_count(statement.runs()) == 0
+    {
+        match describe_planned_once(connection, pool, statement) {
+            // The way below knows which errors are censored.
+            Err(Error::Query(_)) => drop(connection.execute_batch("ROLLBACK")),
+            described => return described,
+        }
+    }
     if let Some(scoped) = statement.scoped().filter(|_| !statement.explains()) {
         return describe_scoped(connection, pool, statement, scoped, given);
     }
@@ -75,6 +85,24 @@ pub(super) fn describe_at(
         None => unknown(),
     };
     Ok(Head { schema: with_log_index(&schema, log_index), log_index, parameter_types })
+}
+
+/// The same for a statement without parameters, through [`PLANNED_ONCE`].
+fn describe_planned_once(
+    connection: &Connection,
+    pool: &Pool,
+    statement: &Checked,
+) -> Result<Head, Error> {
+    let log_index = match statement.scoped() {
+        Some(scoped) => scoped.begin(connection, pool, None)?.0,
+        None => begin(connection, &pool.recorded)?,
+    };
+    let mut prepared = connection.prepare(PLANNED_ONCE).map_err(|error| classify(&error))?;
+    let text = [Parameter::Cell(Cell::Text(without_rows(statement)))];
+    let schema = execute(&mut prepared, &text, statement.runs())?;
+    drop(prepared);
+    let schema = with_own_names(connection, statement, &[], schema);
+    Ok(Head { schema: with_log_index(&schema, log_index), log_index, parameter_types: Vec::new() })
 }
 
 /// The same for a statement that reads copies, which are there without rows. What is refused ends the

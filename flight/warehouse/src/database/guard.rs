@@ -167,11 +167,15 @@ impl Checked {
         &self.described
     }
 
+    /// Whether it is worth planning only once. EXPLAIN is not, since it cannot stand in another statement.
+    pub(super) fn is_long(&self) -> bool {
+        self.runs().len() >= LONG_BYTES_MIN && !self.explains
+    }
+
     /// A copy to run. A long statement without parameters that was described takes the names of its columns along, so
     /// that it can run as a subquery, which would number those that are equal.
     pub(super) fn for_run(&self) -> Self {
-        let is_long = self.runs().len() >= LONG_BYTES_MIN && !self.explains;
-        let known = self.described.get().filter(|it| is_long && it.parameters == 0);
+        let known = self.described.get().filter(|it| self.is_long() && it.parameters == 0);
         let fields = known.iter().flat_map(|it| it.schema.fields());
         Self { column_names: fields.map(|it| it.name().clone()).collect(), ..self.clone() }
     }

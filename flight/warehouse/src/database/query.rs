@@ -42,7 +42,7 @@ const BATCH_ROWS: usize = 64 * 1024;
 const BATCH_BYTES: usize = 8 << 20;
 /// DuckDB plans a statement with `now()` or a Parquet file when it is prepared, and again when it runs. One that is
 /// given to this as its parameter is planned once.
-const PLANNED_ONCE: &str = "FROM query(?)";
+pub(super) const PLANNED_ONCE: &str = "FROM query(?)";
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum Task {

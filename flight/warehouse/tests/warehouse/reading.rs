@@ -95,6 +95,28 @@ async fn a_long_statement_gives_the_same_once_it_is_described() {
 }
 
 #[tokio::test]
+async fn a_long_statement_is_described_like_a_short_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = open(folder.path());
+    let street = Sight { regions: Some(vec!["99".to_owned()]), ..Sight::all() };
+    for reader in [warehouse.reader(), warehouse.reader().seen_by(&street)] {
+        for (columns, is_valid) in [
+            ("floor AS a, now() AS a, sum(floor) OVER ()", true),
+            ("floor + ?", true),
+            ("flor", false),
+        ] {
+            let described = async |blanks: usize| {
+                let sql = format!("SELECT {columns}{} FROM dwelling", " ".repeat(blanks));
+                reader.describe(&sql).await.map_err(|error| error.to_string())
+            };
+            let short = described(0).await;
+            assert_eq!(short.is_ok(), is_valid, "{columns}: {short:?}");
+            assert_eq!(described(5000).await, short, "{columns}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_statement_is_described_without_running() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = open(folder.path());
