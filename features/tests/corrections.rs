@@ -95,6 +95,30 @@ fn a_repair_leaves_a_series_whose_kind_was_corrected_only_for_another_entity() {
     assert_eq!(bits(&store, &views[0]).0[..2], [1_f32.to_bits(); 2], "its count and last value");
 }
 
+#[test]
+fn a_repair_ends_although_its_entity_is_corrected_again() {
+    let views = [unbounded()];
+    let mut store = Store::serving(views.iter());
+    store.advance(NOW_US);
+    let door = Event { device: "hall", kind: Kind::Door, at_us: NOW_US, value: 1.0 };
+    let doors = [4, 3, 2, 1].map(|days| Event { at_us: NOW_US - days * DAY_US, ..door });
+    for door in &doors {
+        record(&mut store, door);
+    }
+    request(&mut store, &doors[0], true);
+    for (withdrawn, count) in [(1, 3_f32), (2, 2.0)] {
+        assert!(repair::is_due(&store));
+        store.plan_backfill(7, true);
+        request(&mut store, &doors[withdrawn], true);
+        assert!(!repair::is_due(&store));
+        let chunks = chunks(&store, &doors[withdrawn..]);
+        fill(&mut store, chunks);
+        store.step_backfill(7, Step::Finish).unwrap();
+        assert_eq!(bits(&store, &views[0]).0[0], count.to_bits());
+    }
+    assert_eq!(store.repairs.readings(), 1);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::sequences::{RecordedSample, SequenceHistory};
 use crate::store::demands::Demands;
-use crate::store::repair::{self, Repairs};
+use crate::store::repair::{self, Repair};
 use crate::{CodecError, DeviceReading, FeatureView, FrozenStore, Reading, Store};
 use schema::{EntityKind, Kind, Refusal, Selection};
 
@@ -101,9 +101,17 @@ impl Store {
             })
     }
 
+    /// Whether a view's backfill waits for the running repair. Further corrections would put it off again.
+    pub fn repair_delays_a_view(&self) -> bool {
+        !self.repairs.running.is_empty()
+            && (self.demands.iter().any(|(_, demand)| !demand.covers(demand))
+                || !SequenceHistory::needs(self).is_empty())
+    }
+
     /// Starts, restarts or cancels the backfill. Call it at the end of a log entry that changed the views.
     pub fn plan_backfill(&mut self, through: u64, has_events: bool) {
         if !self.repairs.is_empty() {
+            self.repairs.admit_waiting();
             return self.start_backfill(through, Demands::with(repair::targets(self), 0));
         }
         let incomplete = self.demands.iter().filter(|(_, demand)| !demand.covers(demand));
@@ -142,7 +150,7 @@ impl Store {
                     .map_err(|_| Refusal::invalid("a backfill chunk is damaged"))?;
                 running.job.progress = Progress { percent, error: None };
                 for entity in EntityKind::ALL {
-                    if self.repairs.is_empty() {
+                    if self.repairs.running.is_empty() {
                         self.fill(entity, &chunk);
                     } else {
                         repair::fill(self, entity, &chunk);
@@ -155,8 +163,8 @@ impl Store {
                 }
             }
             // Views may still wait for their backfill, so the caller plans again.
-            Step::Finish if !self.repairs.is_empty() => {
-                (self.backfill, self.repairs) = (None, Repairs::default());
+            Step::Finish if !self.repairs.running.is_empty() => {
+                (self.backfill, self.repairs.running) = (None, Repair::default());
             }
             Step::Finish => self.finish_backfill(),
         }
@@ -240,13 +248,14 @@ impl History {
         let running = store.backfill.as_ref()?;
         let mut history = empty_store(&running.side.demands, running.job.started_us);
         history.kinds.clone_from(&store.kinds);
-        history.repairs.clone_from(&store.repairs);
+        let repair = &store.repairs.running;
+        history.repairs.running.clone_from(repair);
         // An entity that has no reading left needs its chunk too.
-        for (entity, key) in store.repairs.entities() {
+        for (entity, key) in repair.entities() {
             history.slot(entity, key);
         }
         let sequence_needs =
-            if store.repairs.is_empty() { SequenceHistory::needs(store) } else { Vec::new() };
+            if repair.is_empty() { SequenceHistory::needs(store) } else { Vec::new() };
         Some(Self { store: history, sequence_needs, sequences: SequenceHistory::default() })
     }
 
@@ -266,7 +275,7 @@ impl History {
             let selections = self.store.kinds.selections().filter(|it| is_needed(it.0));
             Some(Needs {
                 entity,
-                keys: (!repairs.is_empty()).then(|| repairs.keys(entity)),
+                keys: (!repairs.is_empty()).then(|| repairs.running.keys(entity)),
                 selections: selections.map(|it| it.1.clone()).collect(),
                 kinds: kinds.collect(),
                 windows_from_us: if has_filter { 0 } else { others.fold(tiers_from_us, i64::min) },

@@ -1,7 +1,10 @@
 //! Computes the series of some entities again, after a recorded reading of theirs was corrected.
 //!
-//! A tile cannot give a reading back. So a repair is a [backfill](super::backfill) of those entities, which runs before
-//! any other and replaces their series, also by none. Until then they read as they did before the correction.
+//! A tile cannot give a reading back. So a repair is a [backfill](super::backfill) of those entities, which replaces
+//! their series, also by none. Until then they read as they did before the correction.
+//!
+//! A correction disturbs no running job, which reads the record as it was at its start. It waits for the next repair.
+//! A view's backfill starts only when no correction waits, because a repair would count it a second time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,16 +25,51 @@ pub struct CorrectedReading {
 /// The series that differ from the record.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repairs {
+    pub running: Repair,
+    /// The corrections since the running job started.
+    waiting: Repair,
+}
+
+impl Repairs {
+    pub fn is_empty(&self) -> bool {
+        self.first_index().is_none()
+    }
+
+    /// The log index of the oldest correction that the features do not reflect.
+    pub fn first_index(&self) -> Option<u64> {
+        self.running.first_index.or(self.waiting.first_index)
+    }
+
+    /// How many corrected readings the features do not reflect.
+    pub fn readings(&self) -> usize {
+        self.running.readings + self.waiting.readings
+    }
+
+    /// Adds the waiting corrections to the repair that is about to start.
+    pub(super) fn admit_waiting(&mut self) {
+        let (running, waiting) = (&mut self.running, std::mem::take(&mut self.waiting));
+        for (owner, readings) in waiting.entities {
+            running.entities.entry(owner).or_default().extend(readings);
+        }
+        running.kinds.extend(waiting.kinds);
+        running.readings += waiting.readings;
+        running.first_index = running.first_index.or(waiting.first_index);
+    }
+}
+
+/// The corrections of one job.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Repair {
     /// With the readings that their lifetime counts do not reflect yet.
     entities: BTreeMap<(EntityKind, String), Vec<CorrectedReading>>,
     kinds: BTreeSet<String>,
     /// How many readings were corrected.
-    pub readings: usize,
+    readings: usize,
     /// The log index of the oldest correction.
-    pub first_index: Option<u64>,
+    first_index: Option<u64>,
 }
 
-impl Repairs {
+impl Repair {
     pub fn is_empty(&self) -> bool {
         self.first_index.is_none()
     }
@@ -61,19 +99,24 @@ fn takes(store: &Store, kind: Kind, topic: Topic, demand: &Demand) -> bool {
     demand.kind(topic).map_or_else(|| store.kinds.selection(kind).is_none(), |own| own == kind)
 }
 
-/// Notes a correction. Plan the backfill at the end of its log entry.
+/// Notes a correction. Plan the backfill at the end of the first log entry at which its repair [`is_due`].
 pub fn request(
     store: &mut Store,
     log_index: u64,
     (entity, key): (EntityKind, &str),
     reading: CorrectedReading,
 ) {
-    store.cancel_backfill();
-    let Repairs { entities, kinds, readings, first_index } = &mut store.repairs;
+    let Repair { entities, kinds, readings, first_index } = &mut store.repairs.waiting;
     first_index.get_or_insert(log_index);
     *readings += 1;
     kinds.insert(reading.kind.clone());
     entities.entry((entity, key.to_owned())).or_default().push(reading);
+}
+
+/// Whether corrections wait, and no job runs that is getting anywhere.
+pub fn is_due(store: &Store) -> bool {
+    !store.repairs.waiting.is_empty()
+        && store.backfill().is_none_or(|job| job.progress.error.is_some())
 }
 
 /// Whether the samples of a kind are kept, which no repair reaches.
@@ -84,9 +127,9 @@ pub fn has_samples(store: &Store, kind: Kind) -> bool {
 
 /// The series that a repair replaces.
 pub(super) fn targets(store: &Store) -> BTreeMap<Place, Demand> {
-    let entities: BTreeSet<_> = store.repairs.entities().map(|it| it.0).collect();
-    let kinds: Vec<_> =
-        store.repairs.kinds().filter_map(|it| store.kinds.find_readable(it)).collect();
+    let repair = &store.repairs.running;
+    let entities: BTreeSet<_> = repair.entities().map(|it| it.0).collect();
+    let kinds: Vec<_> = repair.kinds().filter_map(|it| store.kinds.find_readable(it)).collect();
     let stale = store.demands.iter().filter(|((entity, topic, _), demand)| {
         entities.contains(entity) && kinds.iter().any(|kind| takes(store, *kind, *topic, demand))
     });
@@ -99,7 +142,7 @@ pub(super) fn fill(store: &mut Store, entity: EntityKind, chunk: &Store) {
     for key in chunk.rosters[entity as usize].keys() {
         let Some(slot) = store.find(entity, key) else { continue };
         // Taken, so that a chunk can be applied twice.
-        let corrected = store.repairs.entities.get_mut(&(entity, key.to_owned()));
+        let corrected = store.repairs.running.entities.get_mut(&(entity, key.to_owned()));
         let corrected = corrected.map_or_default(std::mem::take);
         for &(_, topic, part) in
             running.side.demands.iter().map(|it| it.0).filter(|it| it.0 == entity)

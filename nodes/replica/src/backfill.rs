@@ -106,7 +106,9 @@ impl<'a> Attempt<'a> {
         let mut done = 0;
         while done < self.through {
             let (end, started) = (self.through.min(done + span), Instant::now());
-            let read = RecordedReadings::read(self.replica.warehouse(), needs, done..end).await;
+            let read =
+                RecordedReadings::read(self.replica.warehouse(), needs, done..end, self.through)
+                    .await;
             let readings = match read {
                 Err(warehouse::Error::TooMuch(_) | warehouse::Error::Late(_)) if end - done > 1 => {
                     span = (end - done).div_ceil(4);

@@ -186,6 +186,7 @@ impl State {
         crate::positions::after_entry(self);
         check_in::after_entry(self, at);
         crate::derived_rows::update(self, at);
+        self.views_changed |= features::repair::is_due(&self.features);
         if std::mem::take(&mut self.views_changed) && !old::NO_BACKFILL.applies(self.level) {
             self.features.plan_backfill(at.index, self.events_total > 0);
         }

@@ -26,6 +26,8 @@ const WAITING_READINGS_MAX: usize = 500_000;
 pub(crate) struct Corrected {
     /// The log index of the latest correction; 0 for none.
     pub(crate) last_index: u64,
+    /// The same for readings, whose old rows may be in files of the lake.
+    pub(crate) last_reading_index: u64,
     /// The [`content_key`] of each version of a corrected event, and the [`row_key`] of those that have ended.
     pub(crate) versions: Dedup,
 }
@@ -68,7 +70,7 @@ pub(crate) fn apply(state: &mut State, at: At, corrections: &Corrections) -> Res
     if state.erasures().last_index > corrections.read_index {
         return Err(Refusal::precondition(correction::correction_outdated()));
     }
-    if state.features.repairs.readings >= WAITING_READINGS_MAX {
+    if state.features.repairs.readings() >= WAITING_READINGS_MAX {
         return Err(Refusal::exhausted(correction::correction_backlog()));
     }
     let kinds = corrections.events.iter().map(|it| check(state, it));
@@ -83,8 +85,7 @@ pub(crate) fn apply(state: &mut State, at: At, corrections: &Corrections) -> Res
             if let Some(event) = &replacement {
                 add_reading(state, at, event, kind);
             }
-            // A file of the lake may have the old row.
-            state.registers.forgotten.erasures.lake_due = at.index;
+            state.corrected.last_reading_index = at.index;
         } else {
             let fields = state.features.kinds().fields(kind).unwrap_or_default();
             original.value = record::checksum(&record::values(fields, &EventRef::from(&original)));
@@ -101,10 +102,17 @@ pub(crate) fn apply(state: &mut State, at: At, corrections: &Corrections) -> Res
         }
     }
     state.corrected.last_index = at.index;
-    // The leader may have read the old rows for a backfill already.
-    state.features.cancel_backfill();
-    state.views_changed = true;
+    plan_lake_rewrite(state);
     Ok(())
+}
+
+/// Has corrected readings taken out of the lake's files. A running rewrite ends first, or steady corrections would
+/// restart it for ever.
+pub(crate) fn plan_lake_rewrite(state: &mut State) {
+    let erasures = &mut state.registers.forgotten.erasures;
+    if erasures.lake_done == erasures.lake_due {
+        erasures.lake_due = erasures.lake_due.max(state.corrected.last_reading_index);
+    }
 }
 
 /// Returns the event's kind, or why the features could not be put right.
@@ -276,7 +284,7 @@ fn add_reading(state: &mut State, at: At, event: &EventRef<'_>, kind: Kind) {
 
 /// Applies a step of the running backfill. At the end of a repair its entities are scored again, as after past events.
 pub(crate) fn step_backfill(state: &mut State, through: u64, step: Step) -> Result<(), Refusal> {
-    let ended = (step == Step::Finish).then(|| state.features.repairs.clone());
+    let ended = (step == Step::Finish).then(|| state.features.repairs.running.clone());
     state.features.step_backfill(through, step)?;
     let Some(repairs) = ended.filter(|it| !it.is_empty()) else { return Ok(()) };
     let kinds: Vec<_> =

@@ -238,5 +238,6 @@ pub(crate) fn rewrite_lake(
     {
         state.seals.remove_file();
     }
+    crate::corrections::plan_lake_rewrite(state);
     Ok(())
 }

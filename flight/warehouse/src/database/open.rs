@@ -200,6 +200,9 @@ impl Database {
         let mut writer = self.writer.lock();
         let changes_homes = scoped::are_changed_by(recording) || !recording.sweeps.is_empty();
         let _changing = changes_homes.then(|| self.pool.homes.change());
+        if super::corrections::are_due(recording) {
+            self.lake.expect_corrections(&writer)?;
+        }
         let index = writer.record(recording, notes)?;
         self.durable.fetch_max(index, Ordering::AcqRel);
         for (table, _) in recording.appends.iter().filter(|(_, rows)| !rows.is_empty()) {

@@ -26,14 +26,15 @@ impl RecordedReadings {
     /// Rows held at once, unless they all come from one log entry.
     pub const ROWS_MAX: usize = 2_000_000;
 
-    /// Reads the entries `start < log_index <= end`, sealed months included. [`Error::TooMuch`] and
-    /// [`Error::Late`] ask for a shorter range.
+    /// Reads the entries `start < log_index <= end`, sealed months included, as if nothing had been corrected after
+    /// the log index `as_of`. [`Error::TooMuch`] and [`Error::Late`] ask for a shorter range.
     pub async fn read(
         warehouse: &Warehouse,
         needs: &Needs,
         entries: Range<u64>,
+        as_of: u64,
     ) -> Result<Self, Error> {
-        let statement = Checked::own(&sql(needs, &entries));
+        let statement = Checked::own(&sql(needs, &entries, as_of));
         let mut answer = warehouse.reader().run(&statement, vec![Vec::new()]).await?;
         let mut read = Self {
             entity: needs.entity,
@@ -92,7 +93,7 @@ fn may_count_for(entity: EntityKind, keys: &str) -> String {
     }
 }
 
-fn sql(needs: &Needs, Range { start, end }: &Range<u64>) -> String {
+fn sql(needs: &Needs, Range { start, end }: &Range<u64>, as_of: u64) -> String {
     let Needs { entity, keys, kinds, windows_from_us, until_us, sequence_reach_us, selections } =
         needs;
     let mut wanted = format!("log_index > {start} AND log_index <= {end}");
@@ -100,8 +101,13 @@ fn sql(needs: &Needs, Range { start, end }: &Range<u64>) -> String {
         let kinds: Vec<String> = kinds.iter().map(|kind| text(kind)).collect();
         let _ = write!(wanted, " AND kind IN ({})", kinds.join(", "));
     }
-    let events = super::records::beside(&format!("{EVENTS_OF}({start}, {end})"), selections);
-    let mut events = format!("{events} WHERE {wanted}");
+    let selected: Vec<_> = selections.iter().collect();
+    let events = super::records::versions_of(
+        &format!("{EVENTS_OF}({start}, {end})"),
+        &selected,
+        Some(as_of),
+    );
+    let mut events = format!("{events} WHERE gone_us = {} AND {wanted}", i64::MAX);
     if let Some(keys) = keys {
         let keys = keys.iter().map(|key| text(key)).collect::<Vec<_>>().join(", ");
         let _ = write!(events, " AND {}", may_count_for(*entity, &keys));

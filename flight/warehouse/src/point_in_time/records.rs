@@ -32,6 +32,11 @@ pub(super) fn beside<'a>(
 /// Every version of the events and of the readings of these selections. `gone_us` is when a correction ended it, as of
 /// a log index.
 pub(super) fn versions(selections: &[&Selection], through: Option<u64>) -> String {
+    versions_of(SENSOR_EVENTS, selections, through)
+}
+
+/// The same with another table for the sensors' present readings.
+pub(super) fn versions_of(events: &str, selections: &[&Selection], through: Option<u64>) -> String {
     let (never, mut selections) = (i64::MAX, selections.to_vec());
     selections.sort_by_key(|it| it.kind());
     selections.dedup();
@@ -45,7 +50,7 @@ pub(super) fn versions(selections: &[&Selection], through: Option<u64>) -> Strin
     let mut sql = format!(
         "(SELECT {columns}, {never} AS gone_us FROM {}\n\
          UNION ALL SELECT {columns}, gone_us FROM {ended} WHERE device_id IS NOT NULL",
-        beside(SENSOR_EVENTS, selections.iter().copied())
+        beside(events, selections.iter().copied())
     );
     for selection in selections {
         let _ = write!(sql, "\nUNION ALL {}", readings(selection, ", gone_us", &ended));

@@ -9,15 +9,16 @@ use std::{
     },
 };
 
+use features::backfill::Needs;
 use schema::correction::{Correction, Corrections};
-use schema::lake::{LakeFile, Month, Seal, Seals};
+use schema::lake::{LakeFile, Month, Seal, Seals, Slice};
 use schema::table::Cell;
 use schema::{At, Change, Changes};
 use warehouse::{
     Bucket, FileError, FileFault, Place, Recording, Warehouse, batch_to_rows, export_history,
 };
 
-use warehouse::{EventName, StoredEvents};
+use warehouse::{EventName, RecordedReadings, StoredEvents};
 
 use crate::folder::*;
 
@@ -109,20 +110,56 @@ impl Bucket for Elsewhere {
     }
 }
 
+/// Returns the reading's name and the entry of its withdrawal.
+async fn withdraw(warehouse: &Warehouse, number: i64) -> (BTreeSet<EventName>, At) {
+    let [source, event_id] = [0, 1].map(|at| reading(number)[at].as_text().unwrap().to_owned());
+    let names = BTreeSet::from([EventName { source, event_id }]);
+    let found = StoredEvents::find(warehouse, &names).await.unwrap().found;
+    let stored = found.into_values().flatten().next().unwrap();
+    let at = At { index: warehouse.recorded_index() + 1, term: 1, time_us: march().span().end };
+    let row = Corrections::default().to_row(at, &Correction { stored, replacement: None });
+    let appends = vec![(table("event_correction"), vec![row].into())];
+    warehouse.record(&Recording { through: at.index, appends, ..Recording::default() }).unwrap();
+    (names, at)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_later_withdrawal_changes_neither_the_leaders_file_nor_a_running_backfill() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = filled(folder.path(), 0..100);
+    let sealed = seal(&warehouse, march())[0];
+    warehouse.move_out(&sealed, true).unwrap();
+    let (times, path) = (warehouse::LakeTimes::Utc, folder.path().join("next"));
+    let write =
+        |rows| warehouse.write_slice(&Slice { rows, ..sealed.slice }, times, &path).unwrap();
+    let needs = Needs {
+        entity: schema::EntityKind::Device,
+        keys: None,
+        kinds: None,
+        selections: Vec::new(),
+        windows_from_us: 0,
+        until_us: i64::MAX,
+        sequence_reach_us: None,
+    };
+    let read = async |as_of| {
+        RecordedReadings::read(&warehouse, &needs, 0..as_of, as_of).await.unwrap().rows()
+    };
+
+    let (_, first) = withdraw(&warehouse, 5).await;
+    let leaders = write(0);
+    let (_, second) = withdraw(&warehouse, 2).await;
+    assert_eq!((leaders.slice.rows, write(0).slice.rows), (99, 98));
+    assert_eq!(write(99), leaders);
+    assert_eq!((read(first.index).await, read(second.index).await), (99, 98));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_withdrawn_reading_leaves_the_lake_and_stays_in_the_history_before_it() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = filled(folder.path(), 0..100);
     let files = seal(&warehouse, march());
     warehouse.move_out(&files[0], true).unwrap();
-    let [source, event_id] = [0, 1].map(|at| reading(2)[at].as_text().unwrap().to_owned());
-    let names = BTreeSet::from([EventName { source, event_id }]);
-    let found = StoredEvents::find(&warehouse, &names).await.unwrap().found;
-    let stored = found.into_values().flatten().next().unwrap();
-    let at = At { index: warehouse.recorded_index() + 1, term: 1, time_us: march().span().end };
-    let row = Corrections::default().to_row(at, &Correction { stored, replacement: None });
-    let appends = vec![(table("event_correction"), vec![row].into())];
-    warehouse.record(&Recording { through: at.index, appends, ..Recording::default() }).unwrap();
+    let (names, at) = withdraw(&warehouse, 2).await;
 
     assert_eq!(number(&warehouse, ALL).await, 99);
     assert_eq!(warehouse.files_to_check(at.index - 1).unwrap(), files);

@@ -5,7 +5,7 @@
 //! tombstone instead.
 
 use super::{Lake, LakeError, ROUND, disk};
-use schema::lake::LakeFile;
+use schema::lake::{LakeFile, Slice};
 use schema::retention::DataKind;
 use state::{Command, Reply};
 use std::io::ErrorKind;
@@ -13,9 +13,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use warehouse::{LakeTimes, Place};
 
-/// The last attempt: up to which log entry it knew the work, and when it ended.
+/// After a rewrite, corrections wait this many times as long as it took. Meanwhile the other nodes make its files.
+const REST: u32 = 2;
+
 #[derive(Default)]
-pub(super) struct Progress(Option<(u64, Instant)>);
+pub(super) struct Progress {
+    /// The last attempt: up to which log entry it knew the work, and when it ended.
+    tried: Option<(u64, Instant)>,
+    rests_until: Option<Instant>,
+}
 
 impl Lake {
     /// Waits until this node's files and the bucket have no readings that were erased up to a log index.
@@ -29,7 +35,7 @@ impl Lake {
         let (due, done) = (erasures.lake_due, erasures.lake_done);
         let index = due.max(erasures.lake_changed);
         let was_tried =
-            progress.0.is_some_and(|(tried, at)| tried == index && at.elapsed() < ROUND);
+            progress.tried.is_some_and(|(tried, at)| tried == index && at.elapsed() < ROUND);
         if *self.erased.borrow() >= due
             || was_tried
             || self.replica.machine().recorded_index() < index
@@ -37,8 +43,16 @@ impl Lake {
             return;
         }
         let outcome = if done < due && self.replica.raft().is_leader() {
-            self.rewrite(due, done).await
-        } else if erasures.lake_changed > due {
+            let expired =
+                self.replica.machine().read().retention().last_index(&[DataKind::Readings]);
+            let (is_urgent, began) = (erasures.last_index.max(expired) > done, Instant::now());
+            if !is_urgent && progress.rests_until.is_some_and(|end| began < end) {
+                return;
+            }
+            let outcome = self.rewrite(due, done).await;
+            progress.rests_until = outcome.is_ok().then(|| Instant::now() + began.elapsed() * REST);
+            outcome
+        } else if erasures.lake_changed > due || *self.erased.borrow() < done {
             self.in_turn(move |lake| lake.delete_replaced(done)).await
         } else {
             return;
@@ -46,7 +60,7 @@ impl Lake {
         if let Err(error) = outcome {
             tracing::warn!(%error, "erased or expired readings are still in the lake; trying again in a minute");
         }
-        progress.0 = Some((index, Instant::now()));
+        progress.tried = Some((index, Instant::now()));
     }
 
     async fn rewrite(self: &Arc<Self>, due: u64, done: u64) -> Result<(), LakeError> {
@@ -59,7 +73,8 @@ impl Lake {
                 if rows == 0 && cutoff_us.is_some_and(|cutoff_us| slice.until_us <= cutoff_us) {
                     return Ok(Some(LakeFile::tombstone(slice)));
                 }
-                (rows < slice.rows).then(|| lake.make(&slice, LakeTimes::Utc)).transpose()
+                let make = || lake.make(&Slice { rows: 0, ..slice }, LakeTimes::Utc);
+                (rows < slice.rows).then(make).transpose()
             });
             let Some(file) = made.await? else { continue };
             let proposed = self.propose_file(due, Some(file)).await;
@@ -75,7 +90,9 @@ impl Lake {
                 tracing::warn!(%error, "a replaced file of the lake is not deleted yet");
             }
         }
-        self.propose_file(due, None).await
+        self.propose_file(due, None).await?;
+        // The next rewrite may be due already.
+        self.in_turn(move |lake| lake.delete_replaced(due)).await
     }
 
     async fn propose_file(&self, due: u64, file: Option<LakeFile>) -> Result<(), LakeError> {

@@ -75,7 +75,7 @@ pub struct FrozenState {
     pub(crate) level: Level,
     pub(crate) parts: Parts<FrozenRows, Order>,
     pub(crate) readings: Order,
-    pub(crate) corrected: (u64, Order),
+    pub(crate) corrected: (u64, u64, Order),
     pub(crate) repairs: features::repair::Repairs,
     pub(crate) past: registers::Past,
     pub(crate) features: FrozenStore,
@@ -179,7 +179,11 @@ impl State {
             sources: registers.sources.clone(),
             seals: self.seals.clone(),
             readings: self.readings.freeze(),
-            corrected: (self.corrected.last_index, self.corrected.versions.freeze()),
+            corrected: (
+                self.corrected.last_index,
+                self.corrected.last_reading_index,
+                self.corrected.versions.freeze(),
+            ),
             repairs: self.features.repairs.clone(),
         }
     }

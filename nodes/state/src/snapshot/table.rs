@@ -143,7 +143,7 @@ const TABLE: &[Entry] = &[
     entry!("events" Positional parts.dedup),
     entry!("readings" Positional readings),
     entry!("corrected" Positional |from| Some(&from.corrected).filter(|it| it.0 > 0),
-        |to, it| (to.corrected.last_index, to.corrected.versions) = it),
+        |to, it| (to.corrected.last_index, to.corrected.last_reading_index, to.corrected.versions) = it),
     entry!("once" Positional parts.once),
     entry!("checks" Positional parts.checks),
 ];

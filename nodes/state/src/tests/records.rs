@@ -1,9 +1,9 @@
 //! Records through the log: their keys, filters, other entities, retries and snapshots.
 
 use crate::{Command, KindsChange, Level, Reply, State};
-use features::backfill::{History, Step};
+use features::backfill::{History, Progress, Step};
 use features::{Asked, FeatureView};
-use schema::correction::{Correction, Corrections, StoredEvent};
+use schema::correction::{Correction, Corrections, StoredEvent, StoredReading};
 use schema::personal::Erasure;
 use schema::{At, DeclaredKind, EntityKind, Event, record};
 
@@ -243,6 +243,62 @@ fn a_withdrawal_survives_a_snapshot_and_its_record_does_not_come_back() {
     // As after millions of other events.
     state.dedup = crate::Dedup::default();
     assert_eq!(apply(&mut state, &ingest), Reply::Ingested { accepted: 0, duplicates: 1 });
+}
+
+fn withdraw_reading(state: &mut State) -> u64 {
+    let reading = StoredReading { device_id: "d".into(), value: 1.0, ..StoredReading::default() };
+    let stored = StoredEvent {
+        event_id: state.applied().to_string(),
+        kind: "door".into(),
+        event_time_us: NOW_US - 1,
+        received_us: NOW_US,
+        reading: Some(reading),
+        ..StoredEvent::default()
+    };
+    let events = vec![Correction { stored, replacement: None }];
+    let all = Box::new(Corrections { events, ..Corrections::default() });
+    assert_eq!(apply(state, &Command::CorrectEvents(all)), Reply::Done);
+    state.applied()
+}
+
+#[test]
+fn corrections_and_the_backfill_of_a_view_take_turns() {
+    let mut state = started();
+    let step = |state: &mut State, through, step| {
+        assert_eq!(apply(state, &Command::Backfill { through, step }), Reply::Done);
+        state.applied()
+    };
+    stored_claim(&mut state);
+    withdraw_reading(&mut state);
+    assert_eq!(apply(&mut state, &push(PAIRS)), Reply::Done);
+    assert!(state.features().repair_delays_a_view());
+    let repair = state.applied();
+    let backfill = step(&mut state, repair, Step::Finish);
+    assert!(!state.features().repair_delays_a_view());
+
+    let corrected = withdraw_reading(&mut state);
+    let mut state = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    let repair = step(&mut state, backfill, Step::Finish);
+    assert!(state.features().has_history(&FeatureView::parse(PAIRS).unwrap()));
+    assert_eq!(state.features().repairs.first_index(), Some(corrected));
+
+    // A job that fails holds no correction up.
+    withdraw_reading(&mut state);
+    let failed = Step::Report(Progress { percent: 0, error: Some("no disk".into()) });
+    let both = step(&mut state, repair, failed);
+    step(&mut state, both, Step::Finish);
+    assert!(state.features().repairs.is_empty() && state.features().backfill().is_none());
+}
+
+#[test]
+fn a_rewrite_of_the_lake_ends_although_corrections_go_on() {
+    let mut state = started();
+    let (first, second) = (withdraw_reading(&mut state), withdraw_reading(&mut state));
+    let mut state = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    for due in [first, second] {
+        assert_eq!(apply(&mut state, &Command::RewriteLake { due, file: None }), Reply::Done);
+        assert_eq!((state.erasures().lake_done, state.erasures().lake_due), (due, second));
+    }
 }
 
 #[test]

@@ -7,6 +7,7 @@ use schema::personal::OPEN_END;
 
 use super::view::{self, Moved};
 use super::{CURRENT, Lake, broken, files, slices};
+use crate::database::record::Writer;
 use crate::database::retention::expired_readings;
 use crate::{Error, database::open::Database};
 
@@ -42,8 +43,9 @@ const NOT_ERASED: &str = "NOT coalesce((SELECT bool_or(is_erased) FROM hearth.in
     EXISTS (FROM hearth.internal.erased_stay AS stay \
     WHERE stay.dwelling = dwelling_id AND log_index BETWEEN stay.from_index AND stay.to_index))";
 
-const NOT_CORRECTED: &str = "NOT EXISTS (FROM hearth.internal.erased_event AS ended \
-    WHERE ended.event_index = log_index AND ended.id = event_id AND ended.sender = source)";
+/// The correction of a file's row.
+const ENDED: &str = "FROM hearth.internal.erased_event AS ended \
+    WHERE ended.event_index = log_index AND ended.id = event_id AND ended.sender = source";
 
 /// The condition for the rows of files that may be read.
 pub(super) fn visible(connection: &Connection) -> duckdb::Result<String> {
@@ -54,7 +56,8 @@ pub(super) fn visible(connection: &Connection) -> duckdb::Result<String> {
     )?;
     let has_events =
         connection.query_row(&format!("SELECT EXISTS (FROM {EVENTS})"), [], |row| row.get(0))?;
-    let tests = [(has_stays, NOT_ERASED), (has_events, NOT_CORRECTED)];
+    let not_corrected = format!("NOT EXISTS ({ENDED})");
+    let tests = [(has_stays, NOT_ERASED), (has_events, not_corrected.as_str())];
     Ok(tests.map(|(is_needed, test)| if is_needed { test } else { "true" }).join(" AND "))
 }
 
@@ -66,18 +69,48 @@ pub(super) fn swap(connection: &Connection, old: &Moved, new: &LakeFile) -> Resu
 }
 
 impl Lake {
-    /// FROM and WHERE for the readings that a slice has now.
+    /// Makes the view look for corrected readings before any is listed. Otherwise a statement could see one in its
+    /// file and in `event_correction`, until the view is refreshed.
+    pub(in crate::database) fn expect_corrections(&self, writer: &Writer) -> Result<(), Error> {
+        let moved = self.moved.read().clone();
+        if moved.is_empty() {
+            return Ok(());
+        }
+        self.show(moved, |moved| {
+            writer.in_transaction(|connection| {
+                let visible = visible(connection).map_err(|error| broken(&error))?;
+                let visible = format!("{visible} AND NOT EXISTS ({ENDED})");
+                let sql = view::sql(&self.dir, self.id, moved, &visible);
+                connection.execute_batch(&sql).map_err(|error| broken(&error))
+            })
+        })
+    }
+
+    /// FROM and WHERE for the readings that a slice has now. Where a file would have fewer than `slice.rows`, it keeps
+    /// those that were corrected last: so a node comes to the leader's file although corrections have gone on.
     pub(super) fn rows_of(&self, connection: &Connection, slice: &Slice) -> Result<String, Error> {
         let expired = expired_readings(connection).map_err(|error| broken(&error))?;
         let moved =
             self.moved.read().values().find(|each| each.file.slice.has_range_of(slice)).cloned();
-        Ok(match moved {
-            Some(moved) => format!(
-                "FROM {} WHERE {NOT_ERASED} AND {NOT_CORRECTED} AND NOT coalesce({expired}, false)",
-                view::far(self.id, &[&moved], &format!("0, {OPEN_END}"))
-            ),
-            None => format!("FROM {} WHERE {}", self.open_table(), slices::test(slice)),
-        })
+        let Some(moved) = moved else {
+            return Ok(format!("FROM {} WHERE {}", self.open_table(), slices::test(slice)));
+        };
+        let kept = format!(
+            "FROM {} WHERE {NOT_ERASED} AND NOT coalesce({expired}, false)",
+            view::far(self.id, &[&moved], &format!("0, {OPEN_END}"))
+        );
+        if slice.rows == 0 {
+            return Ok(format!("{kept} AND NOT EXISTS ({ENDED})"));
+        }
+        let sql = format!(
+            "SELECT coalesce(ends[least(len(ends), greatest(total - {}, 0))], 0) FROM (SELECT count(*) AS total, \
+             list(ended_at ORDER BY ended_at) FILTER (ended_at IS NOT NULL) AS ends \
+             FROM (SELECT (SELECT min(erasure_index) {ENDED}) AS ended_at {kept}))",
+            slice.rows
+        );
+        let last: i64 =
+            connection.query_row(&sql, [], |row| row.get(0)).map_err(|error| broken(&error))?;
+        Ok(format!("{kept} AND NOT EXISTS ({ENDED} AND ended.erasure_index <= {last})"))
     }
 }
 
@@ -100,7 +133,8 @@ impl Database {
     /// How many readings of a slice are neither erased nor expired.
     pub(in crate::database) fn count_slice(&self, slice: &Slice) -> Result<u64, Error> {
         let connection = self.pool.apart()?;
-        let sql = format!("SELECT count(*) {}", self.lake.rows_of(&connection, slice)?);
+        let rows = self.lake.rows_of(&connection, &Slice { rows: 0, ..*slice })?;
+        let sql = format!("SELECT count(*) {rows}");
         connection.query_row(&sql, [], |row| row.get(0)).map_err(|error| broken(&error))
     }
 

@@ -94,7 +94,8 @@ impl Database {
         Ok(slices)
     }
 
-    /// Writes the rows of a slice, by device and time. Blocks.
+    /// Writes the rows of a slice, by device and time. To leave out every corrected reading of a file, ask for no
+    /// `rows`. Blocks.
     pub(in crate::database) fn write_slice(
         &self,
         slice: &Slice,

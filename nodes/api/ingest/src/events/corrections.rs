@@ -35,6 +35,7 @@ pub(super) async fn correct(
     let actor = acting(&actor);
     let names = check_request(&wanted, &actor, &reason).map_err(from_refusal)?;
     catch_up(&api.replica).await?;
+    let_views_go_first(api, end).await?;
     let read_index = api.replica.machine().applied();
     if api.replica.recorded(read_index, APPLY_WITHIN).await.is_none() {
         return Err(
@@ -173,12 +174,24 @@ fn replacement(
     Ok((!is_same || !keeps_time).then_some(event))
 }
 
+/// Waits while a view's backfill waits for earlier corrections, so that it starts however steadily they come.
+async fn let_views_go_first(api: &IngestApi, end: Instant) -> Result<(), Status> {
+    let must_wait = || api.replica.machine().read().features().repair_delays_a_view();
+    while must_wait() {
+        if Instant::now() + ANSWER_MARGIN >= end {
+            return Err(from_refusal(Refusal::exhausted(correction::correction_backlog())));
+        }
+        tokio::time::sleep(POLL).await;
+    }
+    Ok(())
+}
+
 /// Returns a log index at which the features reflect the corrections up to `index`.
 async fn until_repaired(api: &IngestApi, index: u64, end: Instant) -> Result<u64, Status> {
     loop {
         let progress = {
             let state = api.replica.machine().read();
-            if state.features().repairs.first_index.is_none_or(|first| first > index) {
+            if state.features().repairs.first_index().is_none_or(|first| first > index) {
                 return Ok(state.applied());
             }
             state.features().backfill().map_or_default(|job| job.progress.clone())

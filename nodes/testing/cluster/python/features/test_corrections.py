@@ -1,5 +1,8 @@
 """Wrong records and readings are corrected: SQL, online features, training sets and scores equal pandas."""
 
+from concurrent.futures import ThreadPoolExecutor
+from itertools import count
+from threading import Event
 from types import SimpleNamespace
 
 import numpy as np
@@ -104,13 +107,43 @@ def test_corrected_records_equal_pandas_now_and_as_they_were_known(site):
     assert list(h.sql("SELECT yuan FROM records.claim ORDER BY ts").yuan) == list(right.sort_values("ts").yuan)
     audit = h.sql("SELECT actor, reason, withdrawn, count(*) FROM event_correction WHERE kind = 'claim' "
                   "GROUP BY ALL ORDER BY withdrawn")
-    assert audit.to_numpy().tolist() == [["owner", "tests" if gone else "typos", gone, count]
-                                         for gone, count in ((False, 4), (True, 2))]
+    assert audit.to_numpy().tolist() == [["owner", "tests" if gone else "typos", gone, rows]
+                                         for gone, rows in ((False, 4), (True, 2))]
     with pytest.raises(hearth.HearthError, match="is withdrawn"):
         h.correct(ids.loc[[7]].assign(yuan=1), reason="again")
     with pytest.raises(hearth.HearthError, match="has no field"):
         h.correct(ids.loc[[8]].assign(yaun=1), reason="misspelt")
     site.secure.done("verify-parity", "--view", "diner")
+
+
+def test_a_view_is_backfilled_exactly_while_corrections_keep_coming(site):
+    h, is_over = site.h, Event()
+    guests = h.entity("guest", DINERS, key="diner_id")
+    meals = h.records("lunch", CLAIMS, keys=[guests])
+    guests.view("eaten", total=meals.yuan.sum())
+    ids, right = h.sql("SELECT source, event_id FROM records.lunch ORDER BY ts"), list(CLAIMS.yuan)
+
+    def correct(row):
+        for yuan in count(100):
+            site.owner("Events/Correct", reason="again",
+                       corrections=[ids.iloc[row].to_dict() | {"fields": {"yuan": str(yuan)}}])
+            right[row] = yuan
+            if is_over.is_set():
+                return
+
+    with ThreadPoolExecutor(4) as pool:
+        correcting = [pool.submit(correct, row) for row in range(4)]
+        try:
+            until(lambda: min(right[:4]) > 100, "every caller has been answered twice", 60)
+            view = guests.view("dear", meals=meals.where("yuan > 0").count(), total=meals.yuan.sum(),
+                               most=meals.yuan.max("28d"))
+            until(lambda: not site.owner("Views/Get", name="dear").HasField("backfill"), "the backfill ends", 60)
+        finally:
+            is_over.set()
+    for each in correcting:
+        each.result()
+    wanted = CLAIMS.assign(yuan=right).groupby("diner_id").yuan.agg(["count", "sum", "max"])
+    np.testing.assert_allclose(view.online(DINERS)[view.features].to_numpy(float), wanted, rtol=1e-6)
 
 
 def test_a_reading_moves_to_another_home_and_its_old_version_is_erased_with_its_resident(site):
