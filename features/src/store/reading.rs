@@ -18,6 +18,7 @@ use crate::store::lookahead::{OWN_ROWS, own_rows};
 use crate::views::clock::Clock;
 use crate::views::column::{SiteField, Transform};
 use crate::views::plan::{Plan, RowPlan};
+use crate::views::request::with_categories;
 use crate::views::vector::{FeatureRows, FeatureVector, Payload, Status};
 use crate::views::view::FeatureView;
 use crate::windows::bundle::{Bundle, TopicFilter};
@@ -33,7 +34,7 @@ pub struct Asked<'a> {
     pub rows: &'a dyn RowSource,
     /// Values of the request, in the order of [`FeatureView::request`]; those left out are not sent.
     pub request: &'a [Option<f64>],
-    /// The keys of other entities, each after its name in [`FeatureView::request_keys`].
+    /// Categories and the keys of other entities, each after its name in [`FeatureView::request_keys`].
     pub keys: &'a [(String, String)],
 }
 
@@ -126,11 +127,13 @@ impl Store {
         &self,
         view: &FeatureView,
         request: &[Option<f64>],
+        keys: &[(String, String)],
         given: &[Override],
         into: &mut FeatureRows,
     ) {
         into.extend(&view.plan().blank);
-        Derivation::new(self, view, self.now_us, request).finish_last(given, into);
+        let request = with_categories(view, request, keys);
+        Derivation::new(self, view, self.now_us, &request).finish_last(given, into);
         into.truncate(into.values.len() - view.helpers().len());
     }
 
@@ -150,7 +153,8 @@ impl Store {
         }
         let is_known = self.read_sources(view, asked, slot, end_us, into);
         if is_known {
-            Derivation::new(self, view, asked.as_of_us, asked.request).finish_last(overrides, into);
+            let request = with_categories(view, asked.request, asked.keys);
+            Derivation::new(self, view, asked.as_of_us, &request).finish_last(overrides, into);
         }
         into.truncate(into.values.len() - view.helpers().len());
         is_known

@@ -209,9 +209,10 @@ impl FeatureView {
         std::iter::once(self).chain(self.joins().iter().map(|join| &join.view))
     }
 
-    /// The names under which a call gives the keys of other entities, each once.
+    /// The names under which a call gives texts, each once: its categories and the keys of other entities.
     pub fn request_keys(&self) -> Vec<&str> {
-        let mut names = Vec::new();
+        let categories = self.request_and_categories().iter().filter(|it| it.category);
+        let mut names: Vec<_> = categories.map(|it| it.name.as_str()).collect();
         for part in self.joins().iter().flat_map(|join| &join.key.parts) {
             if let KeyPart::Request(name) = part
                 && !names.contains(&name.as_str())

@@ -10,6 +10,7 @@ pub(crate) mod event_kinds;
 pub mod join;
 pub mod model_score;
 pub(crate) mod plan;
+pub(crate) mod request;
 pub(crate) mod row_filter;
 mod transform;
 pub(crate) mod value_type;

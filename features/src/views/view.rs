@@ -13,6 +13,7 @@ use crate::sequences::Sequence;
 use crate::views::chronicle::RowsColumn;
 use crate::views::column::{ColumnPath, Transform};
 use crate::views::plan::Plan;
+pub use crate::views::request::RequestValue;
 pub use crate::views::view_error::{FeatureError, ViewError};
 use crate::views::view_text::{FeatureText, ViewText};
 use crate::windows::window::Window;
@@ -46,16 +47,6 @@ pub struct FeatureView {
     fingerprint: Arc<str>,
     plan: Plan,
     joins: Vec<Join>,
-}
-
-/// A number that whoever asks for a vector may send along.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct RequestValue {
-    pub name: String,
-    /// Stands in where none is sent; without it the value is then missing.
-    #[serde(default)]
-    pub default: Option<f64>,
 }
 
 /// What a view says of itself beside its features.
@@ -131,7 +122,7 @@ impl FeatureView {
             exact_quantiles,
             version,
             utc_offset_h,
-            request,
+            mut request,
             helpers,
         } = head;
         let (entity, site_table) =
@@ -144,6 +135,7 @@ impl FeatureView {
             return Err(ViewError::Offset(utc_offset_h));
         }
         check_request(&request)?;
+        request.sort_by_key(|it| it.category);
         if let Some(helper) = helpers.iter().find(|it| it.sequence_shape().is_some()) {
             let why = FeatureError::Sequence("a sequence cannot be a helper".to_owned());
             return Err(ViewError::Feature { feature: helper.name.clone(), why });
@@ -272,6 +264,11 @@ impl FeatureView {
 
     /// The numbers that whoever asks for a vector may send along.
     pub fn request(&self) -> &[RequestValue] {
+        &self.request[..self.request.partition_point(|it| !it.category)]
+    }
+
+    /// [`Self::request`], then the categories, which are among [`Self::request_keys`].
+    pub fn request_and_categories(&self) -> &[RequestValue] {
         &self.request
     }
 
@@ -393,7 +390,8 @@ fn check_request(request: &[RequestValue]) -> Result<(), ViewError> {
     let mut seen = BTreeSet::new();
     for value in request {
         check_name(&value.name)?;
-        if !seen.insert(&value.name) || value.default.is_some_and(|default| !default.is_finite()) {
+        let has_wrong_default = value.default.is_some_and(|it| value.category || !it.is_finite());
+        if !seen.insert(&value.name) || has_wrong_default {
             return Err(ViewError::Request(value.name.clone()));
         }
     }
@@ -470,7 +468,7 @@ fn fingerprint(
         part(&format!("clock {utc_offset_h}"));
     }
     for value in request {
-        part("request");
+        part(if value.category { "category" } else { "request" });
         part(&value.name);
         part(&value.default.map_or_default(|default| default.to_bits().to_string()));
     }

@@ -27,7 +27,7 @@ pub enum ViewError {
     #[error("utc_offset_h is {0}: give whole hours from -12 to 14")]
     Offset(i8),
     #[error(
-        "request value {0:?} is named twice, or its default is no finite number: give each once"
+        "request value {0:?} is named twice, or has a default that is no finite number or is of a category: give each once"
     )]
     Request(String),
     #[error("{0} request values: a view may have {REQUEST_VALUES_MAX}")]

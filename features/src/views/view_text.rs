@@ -120,7 +120,7 @@ impl From<FeatureView> for ViewText {
             exact_quantiles: view.exact_quantiles(),
             version: view.version(),
             utc_offset_h: view.utc_offset_h(),
-            request: view.request().to_vec(),
+            request: view.request_and_categories().to_vec(),
             helper: view.helpers().iter().cloned().map(FeatureText::from).collect(),
             feature,
         }
@@ -138,11 +138,14 @@ impl TryFrom<FeatureText> for FeatureDef {
 /// Whether a view reads records or other entities, or names a category. Version 1.1 cannot read such a text.
 pub fn has_record_terms(text: &str) -> bool {
     let Ok(view) = toml::from_str::<ViewText>(text) else { return false };
-    view.feature.iter().chain(&view.helper).any(|it| {
-        let formulas = [it.filter.as_ref().and_then(toml::Value::as_str), it.expression.as_deref()];
-        let has_literal = formulas.into_iter().flatten().any(|formula| formula.contains('\''));
-        has_literal || it.record.is_some() || it.entity.is_some()
-    })
+    let has_category = view.request.iter().any(|it| it.category);
+    has_category
+        || view.feature.iter().chain(&view.helper).any(|it| {
+            let formulas =
+                [it.filter.as_ref().and_then(toml::Value::as_str), it.expression.as_deref()];
+            let has_literal = formulas.into_iter().flatten().any(|formula| formula.contains('\''));
+            has_literal || it.record.is_some() || it.entity.is_some()
+        })
 }
 
 impl FeatureText {

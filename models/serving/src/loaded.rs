@@ -176,7 +176,7 @@ impl Loaded {
     ) -> Result<(), ServingError> {
         if let Some(name) = self.lacking_key(keys) {
             return Err(ServingError::Invalid(format!(
-                "view {} reads another entity by the key `{name}`: send it along",
+                "view {} needs the key or category `{name}`: send it along",
                 self.require_view()?.name()
             )));
         }

@@ -81,7 +81,7 @@ impl Models {
             rows.departed.push(entity.map(|it| state.is_vacated(view.entity(), it)));
             rows.refused.extend(added.err().map(|error| (at, error)));
             if rows.features.values.len() == from {
-                state.features().read_given_into(view, &[], &[], &mut rows.features);
+                state.features().read_given_into(view, &[], &[], &[], &mut rows.features);
                 rows.features.statuses[from..].fill(Status::NotFound);
             }
         }
@@ -149,7 +149,7 @@ impl Rows {
             is_entity = key.is_some() && store.read_overridden_into(view, &asked, overrides, into);
             if !is_entity && may_stand_alone {
                 into.truncate(from);
-                store.read_given_into(view, request, overrides, into);
+                store.read_given_into(view, request, keys, overrides, into);
             }
             is_entity || may_stand_alone
         });

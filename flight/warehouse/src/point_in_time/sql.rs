@@ -207,7 +207,7 @@ fn write_made(
     sql.push_str(&request_join);
     sequences::join(sql, view, "a.ask");
     sql.push_str("),\nhearth_read AS (SELECT ask, at_us, known, is_known, log_index");
-    for at in 0..view.request().len() {
+    for at in 0..view.request_and_categories().len() {
         let _ = write!(sql, ", q{at}");
     }
     for (at, feature, _) in read() {

@@ -129,12 +129,17 @@ impl<'a> Worked<'a> {
     /// else its default. The empty union adds the columns that the list lacks.
     pub(super) fn request_values(&self) -> (String, String) {
         let (mut columns, mut lacking) = (String::new(), String::new());
-        for (at, value) in self.view.request().iter().enumerate() {
+        for (at, value) in self.view.request_and_categories().iter().enumerate() {
             let name = identifier(&value.name);
             let default = value.default.map_or_else(|| "NULL".to_owned(), |it| format!("'{it:?}'"));
+            let sent = if value.category {
+                schema::category::code_sql(&format!("nullif(CAST(q.{name} AS VARCHAR), '')"))
+            } else {
+                format!("q.{name}")
+            };
             let _ = write!(
                 columns,
-                ", coalesce(CAST(q.{name} AS FLOAT)::DOUBLE, CAST({default} AS DOUBLE)) AS q{at}"
+                ", coalesce(CAST({sent} AS FLOAT)::DOUBLE, CAST({default} AS DOUBLE)) AS q{at}"
             );
             let _ = write!(lacking, "NULL AS {name}, ");
         }
@@ -147,7 +152,8 @@ impl<'a> Worked<'a> {
 
     fn of_request(&self, name: &str) -> String {
         let wanted = name.strip_prefix("request.").unwrap_or(name);
-        let found = self.view.request().iter().position(|value| value.name == wanted);
+        let found =
+            self.view.request_and_categories().iter().position(|value| value.name == wanted);
         found.map_or_else(|| "CAST(NULL AS DOUBLE)".to_owned(), |at| format!("q{at}"))
     }
 }

@@ -50,7 +50,7 @@ class Feature:
     def equals(self, value: Union[str, float]) -> Feature:
         if not isinstance(value, str):
             return _expression("{} == {}", self, value)
-        if self.keys.get("aggregate") in ("first", "last"):
+        if self.keys.get("aggregate") in ("first", "last") or (self.request or {}).get("category"):
             return Feature({"expression": "{} == " + quoted(value).replace("{", "{{").replace("}", "}}")}, (self,))
         return self._transformed(f"equals:{value}")
 
@@ -172,9 +172,13 @@ def feature(**keys: Any) -> Feature:
     return Feature(keys)
 
 
-def request(name: str, default: Optional[float] = None) -> Feature:
-    """A number that the caller sends with each request."""
-    declared = {"name": name} if default is None else {"name": name, "default": float(default)}
+def request(name: str, default: Optional[float] = None, *, category: bool = False) -> Feature:
+    """A number that the caller sends with each request, or with `category` a text to compare by `equals`."""
+    if category and default is not None:
+        raise HearthError(f"the category {name} cannot have a default")
+    declared: dict[str, Any] = {"name": name} if default is None else {"name": name, "default": float(default)}
+    if category:
+        declared["category"] = True
     return Feature({"expression": f"request.{name}"}, request=declared)
 
 
@@ -297,7 +301,7 @@ def definition(given: Mapping[str, Any], table: str, reach: Callable[[str], str]
 
     def keys_of(each: Feature) -> dict[str, Any]:
         if each.request is not None and requests.setdefault(each.request["name"], each.request) != each.request:
-            raise HearthError(f"the request value {each.request['name']} has two defaults")
+            raise HearthError(f"the request value {each.request['name']} has two defaults, or two types")
         if each.key and each.tables:
             return _composite_keys(each, each.tables, table)
         if "record" in each.keys and each.tables:

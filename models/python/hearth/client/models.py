@@ -174,18 +174,23 @@ class Model:
         return self._session.frame({**keys, **scores.score_columns(predictions), **named}, entities)
 
     def score_one(self, key: Union[str, int], /, *, request_id: str = "",
-                  keys: Optional[Mapping[str, Union[str, int]]] = None, **request: float) -> scores.Prediction:
+                  keys: Optional[Mapping[str, Union[str, int]]] = None,
+                  **request: Union[float, str]) -> scores.Prediction:
         """Scores one entity with these request values, and `keys` of other entities.
 
         It builds no frame, and raises what `score` calls an error."""
-        answer = self._session.call("Scores/Score", model=self.name, version=self._version, entity=str(key),
-                                    keys={name: str(it) for name, it in (keys or {}).items()},
-                                    request=request, request_id=request_id)
+        texts = {name: str(it) for name, it in (keys or {}).items()}
+        texts |= {name: it for name, it in request.items() if isinstance(it, str)}
+        answer = self._session.call("Scores/Score", model=self.name, version=self._version, entity=str(key), keys=texts,
+                                    request={name: it for name, it in request.items() if not isinstance(it, str)},
+                                    request_id=request_id)
         return scores.prediction(self._session, answer)
 
     def decide(self, event: Event, entity: Union[str, int, None] = None, /, *, request_id: str = "",
                **request: float) -> scores.Prediction:
         """Stores an event of `new_event`, and scores its key, or `entity`, as it was right after that event."""
+        for name in (name for name, it in request.items() if isinstance(it, str)):
+            raise HearthError(f"{name} is a text: a decision takes categories from the fields of its record")
         answer = self._session.call("Scores/Decide", model=self.name, version=self._version, events=event.messages(),
                                     entity=None if entity is None else str(entity), request=request,
                                     request_id=request_id)

@@ -155,7 +155,7 @@ class View:
     def _requested(self, given: Mapping[str, Any]) -> dict[str, Any]:
         requested = {name: given[name] for name in self._message.request if name in given}
         for name in (name for name, column in requested.items() if not columns.is_number(column)):
-            raise HearthError(f"column {name} is a request value, and needs numbers")
+            raise HearthError(f"column {name} is a request value, and needs numbers unless it has category=True")
         keys = {name: pa.array(columns.keys(columns.take(given, name), name), pa.string())
                 for name in self._message.keys}
         return {**requested, **keys}

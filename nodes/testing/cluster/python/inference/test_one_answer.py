@@ -161,6 +161,35 @@ def test_live_calls_leave_the_same_traces_and_others_none(h, rpc, cards, tmp_pat
     assert list(judged) == approx(scores)
 
 
+def test_every_way_to_ask_takes_a_category_as_text(h, rpc, cards, tmp_path):
+    trips = h.records("trip", {"card_id": [1], "carrier": ["AA"], "ts": [NOW]}, keys=[cards.table])
+    view = cards.table.view("flown", usual=cards.paid.mean("7d"),
+                            united=hearth.request("carrier", category=True).equals("UA"))
+    rows = pd.DataFrame({"card_id": range(4), "ts": NOW, "carrier": ["UA", "AA", "7", "UA"]})
+    X = view.at(rows)
+    assert list(X.united) == list(view.online(rows).united) == [1, 0, 0, 1]
+    model = h.push(LinearRegression().fit(X, X @ [1, 10]), X, name="flown").activate()
+    for carrier, score in (("UA", 13), ("7", 3)):
+        (tmp_path / "in.csv").write_text(f"card_id,carrier\n3,{carrier}\n")
+        inputs = [{"name": name, "datatype": "BYTES", "shape": [1, 1], "data": [text]}
+                  for name, text in (("entity", "3"), ("carrier", carrier))]
+        many = {"model": "flown", "entities": ["3"], "keys": {"carrier": carrier}}
+        [of_file] = csv.DictReader(
+            command(h, "score", "flown", "--file", tmp_path / "in.csv", "--out", "-").splitlines())
+        assert [
+            post(h, "/v2/models/flown/infer", {"inputs": inputs})["outputs"][0]["data"][0],
+            rpc.call("hearth.v1.Scores/ScoreMany", [many]).score,
+            h.sql(f"FROM predict('flown', (SELECT 3 AS card_id, '{carrier}' AS carrier))").score[0],
+            json.loads(command(h, "score", "flown", 3, "--key", f"carrier={carrier}", "--format", "json"))["score"],
+            float(of_file["score"]),
+            model.score({"card_id": [3], "carrier": [carrier]}).score[0],
+            model.score_one(3, carrier=carrier).score,
+            model.decide(trips.new_event(card_id=3, carrier=carrier)).score,
+        ] == approx([score] * 8, abs=1e-3)
+    with pytest.raises(hearth.HearthError, match="category `carrier`"):
+        model.score_one(3)
+
+
 def test_an_outcome_and_an_explanation_are_of_the_score_that_the_caller_got(h, cards):
     view = cards.table.view("paying", last=cards.paid.last(), amount=hearth.request("amount", default=50))
     model = push_sum(h, view, "paying", [0.001, 0.001]).activate()
