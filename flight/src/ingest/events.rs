@@ -1,6 +1,6 @@
-//! Events from rows: one from a row with `kind` and `value`, or else one from each of its further columns.
+//! Events from rows: one from a row with `kind` and `value` or `text`, or else one from each of its further columns.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use arrow::array::{ArrayRef, RecordBatch};
 use arrow::datatypes::DataType;
@@ -8,7 +8,7 @@ use arrow_flight::decode::FlightRecordBatchStream;
 use futures::TryStreamExt;
 use schema::event::{FRAME_SOURCE, REPLAY};
 use schema::table::{Cell, ColumnType};
-use schema::{Event, EventRef};
+use schema::{Event, EventRef, category};
 use tonic::{Code, Status};
 use warehouse::{Error, read_column};
 
@@ -40,13 +40,14 @@ pub(super) async fn load(
     let (mut ids, mut refusal, mut alarms) = (Ids::default(), None, 0);
     while let Some(batch) = batches.try_next().await?.map(super::without_index) {
         refusal = refusal.or_else(|| check_layout(&batch).err().map(Status::from));
+        let categories = categories_of(analyst, &batch).await;
         let step = (EVENTS_AT_ONCE / kind_columns(&batch).count().max(1)).max(1);
         for from in (0..batch.num_rows()).step_by(step) {
             let (part, first) =
                 (batch.slice(from, step.min(batch.num_rows() - from)), progress.rows);
             let mut fault = None;
             let (rows, events): (Vec<usize>, Vec<Event>) =
-                events_of(&part, &mut ids, &mut fault).into_iter().unzip();
+                events_of(&part, &categories, &mut ids, &mut fault).into_iter().unzip();
             refusal = refusal.or(fault.map(Status::from));
             if refusal.is_some() {
                 alarms += analyst.live.ingest_alarms(events).await?;
@@ -75,7 +76,21 @@ pub(super) async fn load(
 /// The columns that are named after a kind.
 fn kind_columns(batch: &RecordBatch) -> impl Iterator<Item = (&str, &ArrayRef)> {
     let names = batch.schema_ref().fields().iter().map(|it| it.name().as_str());
-    names.zip(batch.columns()).filter(|(name, _)| COLUMNS.iter().all(|it| it.0 != *name))
+    let has_kind = batch.column_by_name("kind").is_some();
+    names.zip(batch.columns()).filter(move |(name, _)| {
+        COLUMNS.iter().all(|it| it.0 != *name) && !(has_kind && *name == category::ATTRIBUTE)
+    })
+}
+
+/// The names of the columns that are categories. Their cells are texts, even if they look like numbers.
+async fn categories_of(analyst: &Analyst, batch: &RecordBatch) -> BTreeSet<String> {
+    let names: Vec<&str> = kind_columns(batch).map(|it| it.0).collect();
+    if names.iter().any(|name| analyst.live.is_category(name).is_none()) {
+        // Another node may just have declared it. If this fails, so does the load.
+        drop(analyst.live.read_index("linearizable").await);
+    }
+    let is_category = |name: &&str| analyst.live.is_category(name) == Some(true);
+    names.into_iter().filter(is_category).map(str::to_owned).collect()
 }
 
 /// Refuses a batch that has neither form.
@@ -112,7 +127,12 @@ fn cells_of(name: &str, kind: ColumnType, array: &ArrayRef) -> Result<Vec<Cell>,
 
 /// Each with the position of its row. What is missing is left for the check of events to name. A column that cannot be
 /// read counts as missing, and `fault` gets the first such error.
-fn events_of(batch: &RecordBatch, ids: &mut Ids, fault: &mut Option<Error>) -> Vec<(usize, Event)> {
+fn events_of(
+    batch: &RecordBatch,
+    categories: &BTreeSet<String>,
+    ids: &mut Ids,
+    fault: &mut Option<Error>,
+) -> Vec<(usize, Event)> {
     let mut read = |name: &str, kind, array: &ArrayRef| {
         cells_of(name, kind, array).unwrap_or_else(|error| {
             fault.get_or_insert(error);
@@ -123,16 +143,26 @@ fn events_of(batch: &RecordBatch, ids: &mut Ids, fault: &mut Option<Error>) -> V
         let cells = batch.column_by_name(name).map(|array| read(name, kind, array));
         cells.unwrap_or_default().into_iter()
     });
-    let kinds = kind_columns(batch).filter(|_| batch.column_by_name("kind").is_none());
-    let kinds: Vec<_> =
-        kinds.map(|(name, array)| (name, read(name, ColumnType::Real, array))).collect();
+    let has_kind = batch.column_by_name("kind").is_some();
+    let texts = batch.column_by_name(category::ATTRIBUTE).filter(|_| has_kind);
+    let texts = texts.map_or_default(|array| read(category::ATTRIBUTE, ColumnType::Text, array));
+    let kinds = kind_columns(batch).filter(|_| !has_kind).map(|(name, array)| {
+        // Numbers are the codes of a category, as SQL shows them.
+        let has_texts = categories.contains(name) && !array.data_type().is_numeric();
+        (name, read(name, if has_texts { ColumnType::Text } else { ColumnType::Real }, array))
+    });
+    let kinds: Vec<_> = kinds.collect();
     let mut events = Vec::new();
     for row in 0..batch.num_rows() {
         let cells = std::array::from_fn(|at| columns[at].next().unwrap_or(Cell::Null));
-        let event = event_of(cells, fault);
+        let mut event = event_of(cells, fault);
+        event.attributes.extend(texts.get(row).and_then(text_attribute));
         for (kind, cells) in &kinds {
-            let Some(value) = cells[row].as_number() else { continue };
+            let text = text_attribute(&cells[row]);
+            let value = if text.is_some() { Some(f64::NAN) } else { cells[row].as_number() };
+            let Some(value) = value else { continue };
             let mut field = Event { kind: (*kind).to_owned(), value, ..event.clone() };
+            field.attributes.extend(text);
             if !field.event_id.is_empty() {
                 field.event_id = format!("{}/{kind}", field.event_id);
             }
@@ -143,6 +173,11 @@ fn events_of(batch: &RecordBatch, ids: &mut Ids, fault: &mut Option<Error>) -> V
         }
     }
     events
+}
+
+fn text_attribute(cell: &Cell) -> Option<(String, String)> {
+    let text = cell.as_text().filter(|it| !it.is_empty())?;
+    Some((category::ATTRIBUTE.to_owned(), text.to_owned()))
 }
 
 fn event_of(cells: [Cell; COLUMNS.len()], fault: &mut Option<Error>) -> Event {

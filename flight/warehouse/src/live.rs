@@ -104,6 +104,11 @@ pub trait Live: Send + Sync + 'static {
         Err(Status::unimplemented("this node has no feeds"))
     }
 
+    /// Whether the events of a kind carry a text; `None` for a kind that this node does not know.
+    fn is_category(&self, _kind: &str) -> Option<bool> {
+        Some(false)
+    }
+
     /// Checks and replicates events, as every other way in does.
     async fn ingest_events(&self, _events: Vec<schema::Event>) -> Result<Ingested, Status> {
         Err(Status::unimplemented("this node takes no events"))

@@ -152,7 +152,9 @@ impl EventRef<'_> {
                 }
             }
         } else {
-            content.update(self.value.to_le_bytes());
+            // A category that has not been checked yet has only its text.
+            let text = self.attribute(category::ATTRIBUTE).filter(|_| self.value.is_nan());
+            content.update(text.map_or(self.value, category::code).to_le_bytes());
         }
         for text in [self.kind, " ", self.device_id] {
             content.update(text);

@@ -208,6 +208,12 @@ impl Live for LiveTables {
         ingest_api::events::service::load(&self.api.ingest, events).await
     }
 
+    fn is_category(&self, kind: &str) -> Option<bool> {
+        let state = self.api.replica.machine().read();
+        let kinds = state.features().kinds();
+        kinds.find(kind).map(|kind| kinds.is_category(kind))
+    }
+
     async fn ingest_alarms(&self, events: Vec<schema::Event>) -> Result<u32, Status> {
         ingest_api::events::service::load_alarms(&self.api.ingest, events).await
     }

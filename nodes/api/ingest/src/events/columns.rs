@@ -116,11 +116,7 @@ fn event_at(request: &AppendColumnsRequest, at: usize) -> EventRef<'_> {
 
 fn id_at(request: &AppendColumnsRequest, at: usize) -> String {
     let repeat = request.repeats.get(at).map_or(1, |before| before.saturating_add(1));
-    let mut event = event_at(request, at);
-    if let Some(text) = request.texts.get(at).filter(|_| event.value.is_nan()) {
-        event.value = category::code(text);
-    }
-    EventRef::content_id(event.content_hash(), 0, repeat)
+    EventRef::content_id(event_at(request, at).content_hash(), 0, repeat)
 }
 
 /// The ids of a history that the warehouse has: the state remembers only the newest events.

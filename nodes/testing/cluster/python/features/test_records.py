@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import numpy as np
 import pandas as pd
+import pyarrow as pa
 import pytest
 from api_client import Api
 from launcher import until
@@ -205,6 +206,18 @@ def test_a_category_and_a_record_come_as_text_over_http(site):
     record = {**common, "event_id": "2", "kind": "claim"}
     answer, _ = site.owner.http("POST /v1/events", {**record, "fields": {"diner_id": 99, "yuan": 3.5}})
     assert answer["accepted"] == 1
+
+
+def test_a_category_comes_as_text_through_adbc(site):
+    times = [NOW - pd.Timedelta(hours=hours) for hours in (3, 2, 1)]
+    visits = site.diners.events({"diner_id": [5], "ts": times[:1], "zip": ["100"]}, name="visit")
+    view = site.diners.view("visited", here=visits.zip.where(equals="100").count("1d"))
+    wide = {"device_id": ["5"] * 2, "ts": times[:2], "diner__visit__zip": ["100"] * 2}
+    long = {"device_id": ["5"] * 2, "ts": times[1:], "kind": ["diner__visit__zip"] * 2, "text": ["100"] * 2}
+    with site.owner.connect() as connection, connection.cursor() as cursor:
+        for rows in (wide, long):
+            cursor.adbc_ingest("sensor_event", pa.table(rows), mode="append")
+    assert list(view.at({"diner_id": [5], "ts": [NOW]}).here) == [3]
 
 
 def test_a_category_that_came_as_its_code_is_known_again(site):
