@@ -25,6 +25,11 @@ def one_score(d: District) -> None:
         cli=partial(d.cli, "score", MODEL, key),
     )
     d.compare(
+        "one score from the Python client",
+        Floor("a bare `Scores.Score` from Python", partial(d.grpc, "Scores/Score", model=MODEL, entity=key)),
+        python=partial(model.score_one, key),
+    )
+    d.compare(
         "one score with its reasons",
         d.bare_call,
         grpc=partial(d.grpc, "Scores/Score", model=MODEL, entity=key, explain=True),

@@ -273,7 +273,7 @@ async fn write(
         None if !id.is_empty() => {
             return Err(Status::not_found(format!(
                 "the log of model {model:?} has no such score of request {id:?}; it has the requests that [log] in \
-                 the version's manifest chooses"
+                 the version's manifest chooses, but a sample loses its last rows when a node crashes"
             )));
         }
         None if !decision_id.is_empty() => of_decision(inference, request).await?,

@@ -1,4 +1,4 @@
-"""`Decide` answers after one commit, and the log of served scores still gets its row when nodes die."""
+"""The log of served scores has every answer of `Decide`, and a complete one those of `Score`, when nodes die."""
 
 import json
 import signal
@@ -79,6 +79,20 @@ def test_every_answer_is_logged_although_its_node_dies(site, victims, card):
         node.start()
     until(lambda: all(site.cluster.is_ready(at) for at in range(3)), "all nodes are back")
     until(lambda: logged(site, card) == answers, "every answer is logged", why=lambda: logged(site, card))
+
+
+def test_a_complete_log_has_every_score_that_was_answered_before_all_nodes_died(site):
+    with connect(site.owner, slice(1)) as h:
+        h.entity("card").events().send({"card_id": [503], "yuan": [1]}, time=NOW)
+        model = h.model("complete")
+        answers = {(model.score_one(503, extra=extra).request_id, extra + 1, 1, extra) for extra in range(5)}
+        for node in site.cluster.nodes:
+            node.process.kill()
+    for node in site.cluster.nodes:
+        node.stop(signal.SIGKILL)
+        node.start()
+    until(lambda: all(site.cluster.is_ready(at) for at in range(3)), "all nodes are back")
+    until(lambda: logged(site, 503) == answers, "every answer is logged", why=lambda: logged(site, 503))
 
 
 def test_a_call_that_failed_is_not_logged_and_holds_no_snapshot_back(site):

@@ -211,6 +211,10 @@ def test_both_programs_store_alike_all_the_kinds_and_filters_that_the_older_has_
         done(run("view", "push", view))
         marks = {"value": 50, "attributes": {"hearth.only_changes": "1"}}
         post_all(newer, [reading(f"e{n}", "meter", f"k{n}") | marks for n in range(64)])
+        for words in (("events", "withdraw", "upgrade", "e0", "--reason", "a test"),
+                      ("events", "correct", "upgrade", "e1", "--value", "9", "--reason", "a test"),
+                      ("kind", "declare", "meal", "--field", "diner:resident")):
+            assert "being upgraded" in run(*words).stderr, words
         cluster.agree()
 
         done(run("cluster", "snapshot"))
