@@ -28,7 +28,8 @@ fn unbounded() -> FeatureView {
 
 fn request(store: &mut Store, event: &Event, is_removed: bool) {
     let (kind, micros) = (event.kind.to_string(), fixed::to_micros(event.value).unwrap());
-    repair::request(store, 7, OWNER, CorrectedReading { kind, micros, is_removed });
+    let change = if is_removed { -1 } else { 1 };
+    repair::request(store, 7, OWNER, CorrectedReading { kind, micros, change });
 }
 
 /// The leader's chunks for the running repair.
@@ -86,7 +87,7 @@ fn a_repair_leaves_a_series_whose_kind_was_corrected_only_for_another_entity() {
     record(&mut store, &expired);
     record(&mut store, &wrong);
     request(&mut store, &wrong, true);
-    let door = CorrectedReading { kind: Kind::Door.to_string(), micros: 0, is_removed: true };
+    let door = CorrectedReading { kind: Kind::Door.to_string(), micros: 0, change: -1 };
     repair::request(&mut store, 7, (OWNER.0, "neighbour"), door);
     store.plan_backfill(7, true);
     let chunks = chunks(&store, &[]);

@@ -1,4 +1,4 @@
-//! Computes the series of some entities again, after a recorded reading of theirs was corrected.
+//! Computes the series of some entities again, after a recorded reading of theirs was corrected or erased.
 //!
 //! A tile cannot give a reading back. So a repair is a [backfill](super::backfill) of those entities, which replaces
 //! their series, also by none. Until then they read as they did before the correction.
@@ -14,12 +14,14 @@ use super::demands::{Demand, Place};
 use crate::{Store, Topic};
 use schema::{EntityKind, Kind};
 
-/// A reading that the record has gained or lost.
+/// Readings that the record has gained or lost.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CorrectedReading {
     pub kind: String,
+    /// Their value, for series with a filter.
     pub micros: i64,
-    pub is_removed: bool,
+    /// How many; negative if they are lost.
+    pub change: i32,
 }
 
 /// The series that differ from the record.
@@ -166,7 +168,7 @@ pub(super) fn fill(store: &mut Store, entity: EntityKind, chunk: &Store) {
             if let Some(series) = &mut series {
                 // The count goes on including the readings that retention has deleted from the record.
                 let counted = own().filter(|it| demand.takes(it.micros));
-                let change: i32 = counted.map(|it| if it.is_removed { -1 } else { 1 }).sum();
+                let change: i32 = counted.map(|it| it.change).fold(0, i32::saturating_add);
                 let held = store.rosters[entity as usize].find_series(slot, place, demand);
                 let count = held.map_or(0, |it| it.lifetime()).saturating_add_signed(change);
                 series.head.lifetime = series.head.lifetime.max(count);

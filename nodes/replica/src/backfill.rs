@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use warehouse::RecordedReadings;
 
 const POLL: Duration = Duration::from_millis(50);
+const REPAIR_POLL: Duration = Duration::from_millis(20);
 const RETRY: Duration = Duration::from_secs(5);
 /// A query that takes longer is not followed by a larger one.
 const QUICK_QUERY: Duration = Duration::from_secs(5);
@@ -56,6 +57,24 @@ pub(crate) async fn run(replica: Arc<Replica>) {
                 }
             }
         }
+    }
+}
+
+/// Waits until `end` for the features to reflect the corrections and erasures up to `index`. Returns a log index at
+/// which they do, or how far the repair has come.
+pub async fn until_repaired(replica: &Replica, index: u64, end: Instant) -> Result<u64, Progress> {
+    loop {
+        let progress = {
+            let state = replica.machine().read();
+            if state.features().repairs.first_index().is_none_or(|first| first > index) {
+                return Ok(state.applied());
+            }
+            state.features().backfill().map_or_default(|job| job.progress.clone())
+        };
+        if progress.error.is_some() || Instant::now() >= end {
+            return Err(progress);
+        }
+        tokio::time::sleep(REPAIR_POLL).await;
     }
 }
 

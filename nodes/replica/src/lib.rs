@@ -49,6 +49,7 @@ mod writable;
 
 pub use self::metrics::{BackupStatus, Metrics, PublishStatus};
 pub use agree::NotYet;
+pub use backfill::until_repaired;
 pub use backlog::Stuck;
 pub use checker::voters;
 pub use derived::is_history_of_the_log;

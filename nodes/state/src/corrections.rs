@@ -5,10 +5,11 @@
 use crate::attribution::{self, Owner};
 use crate::dedup::{Dedup, fingerprint};
 use crate::findings::SeenFrom;
-use crate::{State, Touch, records, unknown_devices};
+use crate::{State, Touch, records, shared_records, unknown_devices};
 use features::backfill::Step;
 use features::repair::{self, CorrectedReading};
 use features::{Aggregate, FeatureView, Source};
+use imbl::OrdMap;
 use rules::Signal;
 use schema::correction::{self, Correction, Corrections, StoredEvent, StoredReading};
 use schema::event::NO_SIGNAL;
@@ -30,6 +31,8 @@ pub(crate) struct Corrected {
     pub(crate) last_reading_index: u64,
     /// The [`content_key`] of each version of a corrected event, and the [`row_key`] of those that have ended.
     pub(crate) versions: Dedup,
+    /// By a resident's slot, the log index at which they last gained or lost a record.
+    pub(crate) records_changed: OrdMap<u32, u64>,
 }
 
 impl Corrected {
@@ -90,6 +93,9 @@ pub(crate) fn apply(state: &mut State, at: At, corrections: &Corrections) -> Res
             let fields = state.features.kinds().fields(kind).unwrap_or_default();
             original.value = record::checksum(&record::values(fields, &EventRef::from(&original)));
             repair_record(state, at, &stored.kind, &stored.values(), true);
+            if let Some(resident) = &stored.resident_key {
+                shared_records::note_change(state, at, resident);
+            }
             if let Some(event) = &replacement {
                 let values = records::store(state, at, event, kind);
                 repair_record(state, at, &stored.kind, &values, false);
@@ -192,7 +198,7 @@ fn check_retention(state: &State, stored: &StoredEvent) -> Result<(), Refusal> {
 
 fn corrected(kind: &str, value: f64, is_removed: bool) -> CorrectedReading {
     let micros = fixed::to_micros(value).unwrap_or_default();
-    CorrectedReading { kind: kind.to_owned(), micros, is_removed }
+    CorrectedReading { kind: kind.to_owned(), micros, change: if is_removed { -1 } else { 1 } }
 }
 
 fn repair_record(

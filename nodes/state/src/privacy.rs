@@ -1,7 +1,7 @@
 //! Restriction and erasure of a person, across all parts of the state.
 
 use crate::migrate::old;
-use crate::{Command, State};
+use crate::{Command, State, shared_records};
 use registers::check_request;
 use schema::lake::{LakeFile, Seal};
 use schema::personal::{ErasedTexts, Erasure};
@@ -87,6 +87,14 @@ pub(crate) fn restrict(
 
 pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(), Refusal> {
     check_request(&erasure.key, &erasure.reason)?;
+    let (key, shared) = (erasure.key.clone(), erasure.shared_records.take().unwrap_or_default());
+    shared_records::check(state, &key, &shared)?;
+    erase_key(state, at, erasure)?;
+    shared_records::erase(state, at, &key, &shared);
+    Ok(())
+}
+
+fn erase_key(state: &mut State, at: At, mut erasure: Erasure) -> Result<(), Refusal> {
     complete(state, at, &mut erasure);
     let (key, homes) = (erasure.key.as_str(), state.homes());
     let dwellings: Vec<String> =
@@ -154,7 +162,7 @@ pub(crate) fn erase(state: &mut State, at: At, mut erasure: Erasure) -> Result<(
     }
     for key in state.registers.imports.duplicates_of(key) {
         let (actor, reason) = (erasure.actor.clone(), erasure.reason.clone());
-        erase(state, at, Erasure { key, actor, reason, ..Erasure::default() })?;
+        erase_key(state, at, Erasure { key, actor, reason, ..Erasure::default() })?;
     }
     state.changes.erase(erasure, texts);
     Ok(())

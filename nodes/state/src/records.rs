@@ -40,7 +40,7 @@ pub(crate) fn store(
         crate::unknown_devices::slot(state, &EventRef { device_id, ..EventRef::default() }, kind);
     }
     if let Some(resident) = record::resident(&kinds, event) {
-        state.features.slot(EntityKind::Resident, resident);
+        crate::shared_records::note_change(state, at, resident);
     }
     write(
         state,

@@ -2,8 +2,11 @@
 //!
 //! Export, receipt and erasure all follow [`RULES`], in the state and in the warehouse.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 
+use crate::Selection;
 use crate::table::{Cell, Table};
 
 /// The residents that one entry of the audit log names. A longer answer has several entries.
@@ -293,6 +296,24 @@ pub struct Residence {
     pub stays: Vec<Stay>,
 }
 
+/// Asks what a person's records have added to the features of their other keys, such as a canteen.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SharedRecordsQuery {
+    /// The person and their merged duplicates.
+    pub residents: BTreeSet<String>,
+    pub selections: Vec<Selection>,
+    /// The warehouse must have recorded this entry.
+    pub read_index: u64,
+}
+
+/// The answer. It has no values, since it goes into the log.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedRecords {
+    /// For the kind of every selection that was asked for, the number of records under each key.
+    pub counts: BTreeMap<String, BTreeMap<String, i32>>,
+    pub read_index: u64,
+}
+
 /// The erasure of one person. The state keeps it for nodes that have yet to carry it out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Erasure {
@@ -304,6 +325,9 @@ pub struct Erasure {
     /// Set when it is applied. So is the time, unless a restore repeats an erasure.
     pub log_index: u64,
     pub time_us: i64,
+    /// Only in the command: the state does not keep it.
+    #[serde(skip)]
+    pub shared_records: Option<SharedRecords>,
 }
 
 impl Erasure {

@@ -11,7 +11,7 @@ use std::{
 
 use schema::Zone;
 use schema::lake::{LakeFile, Month, Slice};
-use schema::personal::Stay;
+use schema::personal::{SharedRecords, SharedRecordsQuery, Stay};
 use schema::retention::Sweep;
 use schema::table::Cell;
 use serde::de::DeserializeOwned;
@@ -105,6 +105,7 @@ calls! {
     pub fn count_expired(sweeps: &[Sweep]) -> Vec<Expired> => pool;
 
     pub fn subject(key: &str, erased: &[Stay]) -> Subject => pool;
+    pub fn shared_records(query: &SharedRecordsQuery) -> SharedRecords => pool;
     pub fn readings_about(key: &str, dwelling: &str) -> String => pool;
     pub(super) fn count_rows(sql: &str) -> (u64, Option<i64>) => pool;
 

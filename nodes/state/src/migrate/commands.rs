@@ -7,6 +7,7 @@ use crate::command::NUMBERS;
 use crate::{Command, ingest_bytes};
 use cases::{CaseStep, Linkage};
 use schema::EventRef;
+use schema::personal::Erasure;
 use scores::{Basis, ModelPush, ModelReport, ScoreBatch};
 use serde::de::value::{Error, U32Deserializer};
 use serde::{Deserialize, Serialize};
@@ -32,6 +33,7 @@ pub(crate) enum Number {
     LabelModel, ActivateView, PushModelWithView,
     DeclareRecordKind, ChangeKinds, CorrectEvents,
     ReleaseCaptures,
+    EraseWithRecords,
 }
 
 impl Number {
@@ -90,6 +92,9 @@ pub(crate) fn write(command: &Command, mut to: Vec<u8>) -> Option<Vec<u8>> {
         C::DeclareKind { kind, is_body: true, .. } => put(&(N::DeclareBodyKind, kind), to),
         C::StepCase(step) if let Some(revision) = step.revision => {
             put(&(N::StepSeenCase, step, revision), to)
+        }
+        C::Erase(erasure) if let Some(shared) = &erasure.shared_records => {
+            put(&(N::EraseWithRecords, erasure, shared), to)
         }
         // This second layout is step 0 of the check-ins, whose own steps therefore count from 1.
         C::SetLinkage { linkage, actor } if !linkage.check_in.is_default() => {
@@ -165,6 +170,10 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Command> {
         N::StepSeenCase => {
             let (step, revision) = get(fields)?;
             C::StepCase(Box::new(CaseStep { revision: Some(revision), ..step }))
+        }
+        N::EraseWithRecords => {
+            let (erasure, shared) = get(fields)?;
+            C::Erase(Box::new(Erasure { shared_records: Some(shared), ..erasure }))
         }
         N::StepCheckIn => match fields.split_first()? {
             (0, fields) => {

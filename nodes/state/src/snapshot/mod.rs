@@ -76,6 +76,7 @@ pub struct FrozenState {
     pub(crate) parts: Parts<FrozenRows, Order>,
     pub(crate) readings: Order,
     pub(crate) corrected: (u64, u64, Order),
+    pub(crate) records_changed: OrdMap<u32, u64>,
     pub(crate) repairs: features::repair::Repairs,
     pub(crate) past: registers::Past,
     pub(crate) features: FrozenStore,
@@ -184,6 +185,7 @@ impl State {
                 self.corrected.last_reading_index,
                 self.corrected.versions.freeze(),
             ),
+            records_changed: self.corrected.records_changed.clone(),
             repairs: self.features.repairs.clone(),
         }
     }

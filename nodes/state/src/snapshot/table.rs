@@ -144,6 +144,8 @@ const TABLE: &[Entry] = &[
     entry!("readings" Positional readings),
     entry!("corrected" Positional |from| Some(&from.corrected).filter(|it| it.0 > 0),
         |to, it| (to.corrected.last_index, to.corrected.last_reading_index, to.corrected.versions) = it),
+    entry!("records_changed" Positional |from| Some(&from.records_changed).filter(|it| !it.is_empty()),
+        |to, it| to.corrected.records_changed = it),
     entry!("once" Positional parts.once),
     entry!("checks" Positional parts.checks),
 ];

@@ -2,10 +2,11 @@
 
 use crate::{Command, KindsChange, Level, Reply, State};
 use features::backfill::{History, Progress, Step};
-use features::{Asked, FeatureView};
+use features::{Asked, DeviceId, DeviceReading, FeatureView, Reading};
 use schema::correction::{Correction, Corrections, StoredEvent, StoredReading};
-use schema::personal::Erasure;
+use schema::personal::{Erasure, SharedRecords};
 use schema::{At, DeclaredKind, EntityKind, Event, record};
+use serde_json::{Map, Value};
 
 const NOW_US: i64 = 1_800_000_000_000_000;
 const FIELDS: [&str; 4] = ["diner:site:diner", "canteen:site:canteen", "way:text", "yuan:number"];
@@ -157,17 +158,114 @@ fn an_erasure_takes_a_residents_series_and_composite_keys_and_keeps_later_record
     }
     assert_eq!(of(&state, "r1"), [2.0, 2.0]);
 
-    let (key, actor, reason) = ("r1".into(), "test".into(), "request".into());
-    let erasure = Erasure { key, actor, reason, ..Erasure::default() };
-    apply(&mut state, &Command::Erase(Box::new(erasure)));
+    let erase = erasure(&state, "r1", &[r#"{"diner": "r1", "canteen": "c"}"#; 2]);
+    assert_eq!(apply(&mut state, &erase), Reply::Done);
     assert_eq!(send(&mut state, 4, "r1"), Reply::Ingested { accepted: 0, duplicates: 0 });
     let restored = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
     for state in [&state, &restored] {
         assert_eq!([of(state, "r1"), of(state, "r2")], [[-1.0, -1.0], [1.0, 1.0]]);
         let joined = schema::composite_key::join(&["r1", "c"]);
         assert_eq!(state.features().find(EntityKind::Resident, &joined), None);
-        assert_eq!(read(state, "r1", "c")[0..1], [3.0], "a row with that key is no resident");
+        assert_eq!(read(state, "r1", "c")[0..1], [3.0], "a row with that key waits for its repair");
     }
+}
+
+/// The command for a resident of whom the warehouse has these records now.
+fn erasure(state: &State, key: &str, records: &[&str]) -> Command {
+    let query = crate::shared_records_query(state, key).unwrap();
+    let mut shared = SharedRecords { read_index: query.read_index, ..SharedRecords::default() };
+    for selection in &query.selections {
+        let counts = shared.counts.entry(selection.kind().to_owned()).or_default();
+        for fields in records {
+            let values: Map<String, Value> = serde_json::from_str(fields).unwrap();
+            if let Some((key, _)) = selection.read(&values) {
+                *counts.entry(key.into_owned()).or_default() += 1;
+            }
+        }
+    }
+    let (key, reason, shared_records) = (key.into(), "request".into(), Some(shared));
+    Command::Erase(Box::new(Erasure { key, reason, shared_records, ..Erasure::default() }))
+}
+
+const CANTEENS: &str = r#"name = "canteens"
+entity = "site:canteen"
+version = 1
+feature = [
+  { name = "ever", record = "claim", key = "canteen", of = "yuan", aggregate = "count", default = -1 },
+  { name = "takings", record = "claim", key = "canteen", of = "yuan", aggregate = "sum", default = -1 },
+  { name = "latest", record = "claim", key = "canteen", of = "yuan", aggregate = "last", default = -1 },
+]
+"#;
+
+fn with_canteens() -> State {
+    let mut state = State::new();
+    apply(&mut state, &Command::Found(Level::NEWEST));
+    let fields = [FIELDS.as_slice(), &["who:resident"]].concat();
+    assert_eq!(apply(&mut state, &declare(&fields)), Reply::Done);
+    assert_eq!(apply(&mut state, &push(CANTEENS)), Reply::Done);
+    state
+}
+
+fn send_claim(state: &mut State, second: i64, fields: &str) {
+    let events = vec![claim(state, second, fields).unwrap()];
+    let reply = apply(state, &Command::IngestEvents { events });
+    assert_eq!(reply, Reply::Ingested { accepted: 1, duplicates: 0 });
+}
+
+#[test]
+fn an_erased_residents_records_leave_the_features_of_their_other_keys() {
+    let mut state = with_canteens();
+    let own = [
+        r#"{"who": "r1", "canteen": "shared", "yuan": 10}"#,
+        r#"{"who": "r1", "canteen": "shared", "yuan": 20}"#,
+        r#"{"who": "r1", "canteen": "alone", "yuan": 40}"#,
+    ];
+    send_claim(&mut state, 0, r#"{"who": "r2", "canteen": "shared", "yuan": 3}"#);
+    send_claim(&mut state, 1, r#"{"who": "r2", "canteen": "other", "yuan": 5}"#);
+    for (second, fields) in (2..).zip(own) {
+        send_claim(&mut state, second, fields);
+    }
+    let erase = erasure(&state, "r1", &own);
+    assert_eq!(apply(&mut state, &erase), Reply::Done);
+    assert_eq!(state.erasures().get("r1").unwrap().shared_records, None);
+
+    let mut state = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    let through = state.features().backfill().unwrap().through;
+    let mut history = History::for_backfill(state.features()).unwrap();
+    let needs = history.needs().remove(0);
+    assert_eq!(needs.keys.unwrap(), ["alone", "shared"]);
+    let reading = Reading { at_us: NOW_US - 60_000_000, value: 3_000_000 };
+    let kept = DeviceReading { reading, device: DeviceId::RECORD };
+    history.add((EntityKind::Device, "shared"), needs.selections[0].kind(), kept, 0);
+    let steps = history.chunks().map(|(chunk, _)| Step::Fill { chunk, percent: 0 });
+    for step in steps.chain([Step::Finish]) {
+        assert_eq!(apply(&mut state, &Command::Backfill { through, step }), Reply::Done);
+    }
+    let of = |key: &str| {
+        let asked = Asked { key, as_of_us: NOW_US, rows: &(), request: &[], keys: &[] };
+        state.features().read_asked(&FeatureView::parse(CANTEENS).unwrap(), &asked).values
+    };
+    assert_eq!(of("shared"), [1.0, 3.0, 3.0]);
+    assert_eq!(of("alone"), [-1.0, -1.0, -1.0]);
+    assert_eq!(of("other"), [1.0, 5.0, 5.0]);
+}
+
+#[test]
+fn an_erasure_that_has_missed_a_record_or_a_view_is_refused() {
+    let (mut state, own) = (with_canteens(), r#"{"who": "r1", "canteen": "c", "yuan": 10}"#);
+    let early = erasure(&state, "r1", &[]);
+    send_claim(&mut state, 1, own);
+    let mut state = State::from_reader(&mut state.to_bytes().unwrap().as_slice()).unwrap();
+    assert!(matches!(apply(&mut state, &early), Reply::Refused(_)));
+
+    let early = erasure(&state, "r1", &[own]);
+    assert_eq!(apply(&mut state, &push(PAIRS)), Reply::Done);
+    assert!(matches!(apply(&mut state, &early), Reply::Refused(_)));
+    assert!(state.erasures().get("r1").is_none());
+
+    let erase = erasure(&state, "r1", &[own]);
+    send_claim(&mut state, 2, r#"{"who": "r2", "canteen": "c", "yuan": 10}"#);
+    assert_eq!(apply(&mut state, &erase), Reply::Done, "another's record is no obstacle");
 }
 
 #[test]

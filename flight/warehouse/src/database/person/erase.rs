@@ -23,7 +23,7 @@ pub(in crate::database) fn erase(
     (erasure, texts): (&Erasure, ErasedTexts),
     has_lake: bool,
 ) -> duckdb::Result<()> {
-    let Erasure { key, actor, reason, own, log_index, time_us } = erasure;
+    let Erasure { key, actor, reason, own, log_index, time_us, .. } = erasure;
     let is_done =
         "SELECT EXISTS (FROM hearth.civil.erasure WHERE resident_key = ? AND log_index >= ?)";
     if connection.query_row(is_done, params![key, log_index], |row| row.get(0))? {

@@ -1,12 +1,16 @@
-//! A person's rows for an export, and their number for a receipt.
+//! A person's rows for an export, and their number for a receipt and an erasure.
+
+use std::collections::BTreeMap;
 
 use arrow::array::{AsArray as _, RecordBatch};
+use duckdb::Connection;
 use futures::{Stream, TryStreamExt as _};
-use schema::personal::Link;
+use schema::personal::{Link, SharedRecords, SharedRecordsQuery};
 use schema::sql::identifier;
 use schema::table::{Column, ColumnType};
+use serde_json::{Map, Value};
 
-use super::Selection;
+use super::{Selection, among};
 use crate::database::{layout::full_name, open::one_line, pool::Pool};
 use crate::{Checked, Error, Warehouse};
 
@@ -83,4 +87,36 @@ impl Pool {
         let counted = self.apart()?.query_row(sql, [], |row| Ok((row.get(0)?, row.get(1)?)));
         counted.map_err(|error| Error::Internal(one_line(&error)))
     }
+
+    /// Counts a person's records under the keys that the selections read from them. Blocks.
+    pub(in crate::database) fn shared_records(
+        &self,
+        query: &SharedRecordsQuery,
+    ) -> Result<SharedRecords, Error> {
+        let connection = self.apart()?;
+        count_shared(&connection, query).map_err(|error| Error::Internal(one_line(&error)))
+    }
+}
+
+fn count_shared(
+    connection: &Connection,
+    SharedRecordsQuery { residents, selections, read_index }: &SharedRecordsQuery,
+) -> duckdb::Result<SharedRecords> {
+    let own = among("resident_key", residents);
+    let mut statement = connection
+        .prepare(&format!("SELECT kind, fields FROM hearth.civil.event_record WHERE {own}"))?;
+    let mut counts = vec![BTreeMap::<String, i32>::new(); selections.len()];
+    for row in statement.query_map([], |row| row.try_into())? {
+        let (kind, fields): (String, String) = row?;
+        let values: Map<String, Value> = serde_json::from_str(&fields).unwrap_or_default();
+        for (selection, by_key) in selections.iter().zip(&mut counts) {
+            if selection.record == kind
+                && let Some((key, _)) = selection.read(&values)
+            {
+                *by_key.entry(key.into_owned()).or_default() += 1;
+            }
+        }
+    }
+    let counts = selections.iter().map(|it| it.kind().to_owned()).zip(counts).collect();
+    Ok(SharedRecords { counts, read_index: *read_index })
 }

@@ -61,7 +61,11 @@ pub(super) async fn correct(
         let applied = api.replica.raft().wait_applied(index, APPLY_WITHIN).await;
         applied.map_err(|error| from_raft(&error))?;
     }
-    answer.log_index = until_repaired(api, index, end).await?;
+    let end = end.checked_sub(ANSWER_MARGIN).unwrap_or(end);
+    answer.log_index = replica::until_repaired(&api.replica, index, end).await.map_err(|it| {
+        let progress = it.error.unwrap_or_else(|| format!("{} %", it.percent));
+        ErrorCode::ViewBackfilling.status(correction::correction_pending(progress))
+    })?;
     Ok(answer)
 }
 
@@ -184,22 +188,4 @@ async fn let_views_go_first(api: &IngestApi, end: Instant) -> Result<(), Status>
         tokio::time::sleep(POLL).await;
     }
     Ok(())
-}
-
-/// Returns a log index at which the features reflect the corrections up to `index`.
-async fn until_repaired(api: &IngestApi, index: u64, end: Instant) -> Result<u64, Status> {
-    loop {
-        let progress = {
-            let state = api.replica.machine().read();
-            if state.features().repairs.first_index().is_none_or(|first| first > index) {
-                return Ok(state.applied());
-            }
-            state.features().backfill().map_or_default(|job| job.progress.clone())
-        };
-        if progress.error.is_some() || Instant::now() + ANSWER_MARGIN >= end {
-            let progress = progress.error.unwrap_or_else(|| format!("{} %", progress.percent));
-            return Err(ErrorCode::ViewBackfilling.status(correction::correction_pending(progress)));
-        }
-        tokio::time::sleep(POLL).await;
-    }
 }

@@ -19,15 +19,16 @@ use proto::hearth::{
     ReceiptLine, ReleaseHoldRequest, RestrictPersonRequest, RetentionReceipt, RetentionSettings,
     RunRetentionRequest, SetRetentionRequest,
 };
-use schema::personal::Erasure;
+use schema::personal::{Erasure, SharedRecords};
 use state::{Command, RetentionStep};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tonic::{Request, Response, Status};
-use warehouse::Subject;
+use warehouse::{Subject, Warehouse};
 
 const RECORDED_WITHIN: Duration = Duration::from_mins(1);
-const LAKE_WITHIN: Duration = Duration::from_secs(20);
+/// How long an erasure waits for the lake and the features.
+const FINISHED_WITHIN: Duration = Duration::from_secs(20);
 const PAGE_MAX: usize = 1_000;
 
 #[derive(Clone, Debug)]
@@ -48,17 +49,23 @@ impl PrivacyService {
         self.audit("preview_request", key).await
     }
 
+    async fn search<T: Send + 'static>(
+        &self,
+        blocking: impl FnOnce(&Warehouse) -> Result<T, Status> + Send + 'static,
+    ) -> Result<T, Status> {
+        let warehouse = Arc::clone(self.0.replica.warehouse());
+        let found = tokio::task::spawn_blocking(move || blocking(&warehouse));
+        found.await.map_err(|_| Status::internal("the search ended early"))?
+    }
+
     /// What is kept about a person, including every write that was acknowledged by now.
     async fn subject(&self, key: &str) -> Result<Subject, Status> {
         catch_up(&self.0.replica).await?;
         let replica = &self.0.replica;
         self.until_recorded(replica.machine().applied()).await?;
         let erased = replica.machine().read().erasures().get(key).map(Erasure::open_stays);
-        let (warehouse, key) = (Arc::clone(replica.warehouse()), key.to_owned());
-        let found = tokio::task::spawn_blocking(move || {
-            warehouse.subject(&key, &erased.unwrap_or_default())
-        });
-        Ok(found.await.map_err(|_| Status::internal("the search ended early"))??)
+        let key = key.to_owned();
+        self.search(move |it| Ok(it.subject(&key, &erased.unwrap_or_default())?)).await
     }
 
     /// The same with the number of rows in each table. Fails if nothing is kept.
@@ -66,24 +73,32 @@ impl PrivacyService {
         let (subject, replica) = (self.subject(key).await?, &self.0.replica);
         let kept = export::in_state(&replica.machine().read(), key);
         let has_entry = replica.machine().read().registers().identities.get(key).is_some();
-        let (warehouse, key) = (Arc::clone(replica.warehouse()), key.to_owned());
-        let found = tokio::task::spawn_blocking(move || {
-            let lines = receipt::lines(&warehouse, &subject, has_entry, &kept)?;
+        let key = key.to_owned();
+        self.search(move |warehouse| {
+            let lines = receipt::lines(warehouse, &subject, has_entry, &kept)?;
             let lines =
                 lines.ok_or_else(|| Status::not_found(format!("nothing is kept about {key:?}")))?;
             Ok((subject, lines))
-        });
-        found.await.map_err(|_| Status::internal("the search ended early"))?
+        })
+        .await
     }
 
     /// Readings, scores and history stay under the key of a duplicate that was merged into the person.
     async fn find_duplicates(&self, key: &str) -> Result<Vec<Subject>, Status> {
         let keys = self.0.replica.machine().read().registers().imports.duplicates_of(key);
-        let warehouse = Arc::clone(self.0.replica.warehouse());
-        let found = tokio::task::spawn_blocking(move || {
-            keys.iter().map(|key| Ok(warehouse.subject(key, &[])?)).collect()
-        });
-        found.await.map_err(|_| Status::internal("the search ended early"))?
+        let mut subjects = Vec::new();
+        for key in keys {
+            subjects.push(self.subject(&key).await?);
+        }
+        Ok(subjects)
+    }
+
+    /// Ask right before the erasure, which is refused if the person gets another record in between.
+    async fn shared_records(&self, key: &str) -> Result<Option<SharedRecords>, Status> {
+        let query = state::shared_records_query(&self.0.replica.machine().read(), key);
+        let Some(query) = query else { return Ok(None) };
+        self.until_recorded(query.read_index).await?;
+        self.search(move |it| Ok(Some(it.shared_records(&query)?))).await
     }
 
     /// Returns once SQL on this node shows the change.
@@ -159,17 +174,25 @@ impl Privacy for PrivacyService {
             self.preview(&key, &mut consequences).await?;
         } else {
             consequences.insert(0, receipt::order(&self.0.replica, &acting(&actor), &reason));
+            let shared_records = self.shared_records(&key).await?;
+            let may_repair = shared_records.is_some();
             let erasure = Erasure {
                 key: key.clone(),
                 actor: acting(&actor),
                 reason,
                 own,
+                shared_records,
                 ..Erasure::default()
             };
             log_index = self.commit(&Command::Erase(Box::new(erasure)), "erase", &key).await?;
+            let end = Instant::now() + FINISHED_WITHIN;
             let has_lake = self.0.replica.machine().read().seals().files() > 0;
-            if has_lake && !self.0.lake.until_erased(log_index, LAKE_WITHIN).await {
+            if has_lake && !self.0.lake.until_erased(log_index, FINISHED_WITHIN).await {
                 consequences.push(texts::erasure_not_finished().encode());
+            }
+            if may_repair && replica::until_repaired(&self.0.replica, log_index, end).await.is_err()
+            {
+                consequences.push(texts::erasure_features_pending().encode());
             }
         }
         Ok(Response::new(PersonReceipt { resident_key: key, log_index, consequences, lines }))

@@ -4,6 +4,9 @@ schema::messages! {
     erasure_not_finished():
         "NOT FINISHED: queries no longer return the readings, but files of the lake are still being replaced. The node's log names any obstacle. Erase again later to confirm.",
         zh: "尚未完成：读数已查询不到，但归档文件仍在替换。请稍后再删除一次以确认。";
+    erasure_features_pending():
+        "NOT FINISHED: queries no longer return the records, but the features of their other keys are still being computed without them. Erase again later to confirm.",
+        zh: "尚未完成：记录已查询不到，但相关的其他特征仍在重新计算。请稍后再删除一次以确认。";
     erasure_destroys_key(): "the key is destroyed, as are those of present and former contacts whom nobody else has",
         zh: "密钥销毁；仅与此人关联的现任和曾任联系人的密钥一并销毁";
     erasure_blanks_texts(): "the texts go; the rest is not about the person", zh: "文字清除，其余内容与此人无关";

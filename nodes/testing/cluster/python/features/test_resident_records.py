@@ -171,6 +171,30 @@ def test_requests_reach_the_records_of_a_merged_duplicate(site):
         assert count(site, "event_record", duplicate) == (12 if more else 0)
 
 
+def test_an_erasure_takes_the_records_out_of_a_canteens_features(site):
+    site.owner.load(resident=[{"resident_key": key, "household_id": "h01", "status": "living"}
+                              for key in ("leaves", "twin")])
+    lunches = site.h.records("lunch", {
+        "resident_key": ["r00", "leaves", "twin", "leaves"], "canteen_id": ["north", "north", "north", "r04"],
+        "yuan": [3.0, 10.0, 20.0, 40.0], "ts": [NOW - pd.Timedelta(hours=it) for it in (4, 3, 2, 1)]},
+        keys=[site.residents, site.canteens])
+    view = site.canteens.view("lunches", ever=lunches.count(), takings=lunches.yuan.sum(),
+                              recent=lunches.yuan.sum("1d"), latest=lunches.yuan.last())
+    until(lambda: not site.owner("Views/Get", name="lunches").HasField("backfill"), "the backfill ends", 60)
+
+    def assert_served_and_trained(wanted):
+        rows = pd.DataFrame({"canteen_id": list(SEATS), "ts": pd.Timestamp.now("UTC")})
+        np.testing.assert_array_equal(view.online(rows)[view.features], wanted)
+        np.testing.assert_array_equal(view.at(rows), wanted)
+
+    site.owner("Imports/Merge", duplicate="twin", survivor="leaves")
+    site.secure.wait_recorded()
+    assert_served_and_trained([[3, 33, 33, 20], [1, 40, 40, 40]])
+    receipt = site.privacy("Privacy/Erase", resident_key="leaves", reason="request")
+    assert "NOT FINISHED" not in str(receipt.consequences)
+    assert_served_and_trained([[1, 3, 3, 3], [np.nan] * 4])
+
+
 def test_retention_spares_the_records_of_a_resident_on_hold(site):
     old = {"resident_key": ["r00", "r07"], "ts": [NOW - pd.Timedelta("900D")] * 2}
     site.h.records("old_claim", old, keys=[site.residents])
