@@ -27,7 +27,7 @@ use tonic::{Request, Response, Status};
 use warehouse::{Subject, Warehouse};
 
 const RECORDED_WITHIN: Duration = Duration::from_mins(1);
-/// How long an erasure waits for the lake and the features.
+/// How long a deletion waits for the lake, and an erasure also for the features.
 const FINISHED_WITHIN: Duration = Duration::from_secs(20);
 const PAGE_MAX: usize = 1_000;
 

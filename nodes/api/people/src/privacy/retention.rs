@@ -1,6 +1,6 @@
 //! Retention periods and legal holds.
 
-use super::{LAKE_WITHIN, PrivacyService};
+use super::{FINISHED_WITHIN, PrivacyService};
 use authorization::caller::{acting, current};
 use authorization::reading::catch_up;
 use proto::hearth::{
@@ -110,7 +110,7 @@ impl PrivacyService {
         self.until_recorded(receipt.log_index).await?;
         let due = self.0.replica.machine().read().erasures().lake_due;
         receipt.lake_pending =
-            due >= receipt.log_index && !self.0.lake.until_erased(due, LAKE_WITHIN).await;
+            due >= receipt.log_index && !self.0.lake.until_erased(due, FINISHED_WITHIN).await;
         Ok(receipt)
     }
 }
