@@ -88,7 +88,14 @@ pub async fn collect_range(
 ) -> Result<RangeRows, warehouse::Error> {
     let mut stream = pin!(rows);
     let (mut batches, mut bytes) = (Vec::new(), 0);
-    while let Some(batch) = stream.try_next().await? {
+    loop {
+        let batch = match stream.try_next().await {
+            Ok(Some(batch)) => batch,
+            Ok(None) => return Ok(RangeRows::Whole { batches, bytes }),
+            // A slow link does not carry the whole answer within a query's time.
+            Err(warehouse::Error::Late(_)) if entries > 1 && !batches.is_empty() => break,
+            Err(error) => return Err(error),
+        };
         // The columns of a received batch share one allocation, which `get_array_memory_size` counts for each.
         for column in batch.columns() {
             bytes += column.to_data().get_slice_memory_size()? as u64;
@@ -96,11 +103,10 @@ pub async fn collect_range(
         batches.push(batch);
         // One entry is bounded by its command, whatever its rows take.
         if bytes > ANSWER_BYTES_MAX && entries > 1 {
-            let fits_before = batches.get(batches.len() / 2).and_then(lowest_index);
-            return Ok(RangeRows::TooLarge { fits_before });
+            break;
         }
     }
-    Ok(RangeRows::Whole { batches, bytes })
+    Ok(RangeRows::TooLarge { fits_before: batches.get(batches.len() / 2).and_then(lowest_index) })
 }
 
 fn lowest_index(batch: &RecordBatch) -> Option<u64> {
@@ -157,6 +163,20 @@ mod tests {
         assert_eq!(copy("register_history", &indexes, 100_000_000).await.1, 1);
         let late: Vec<u64> = (99_999_001..=100_000_000).collect();
         assert_eq!(copy("register_history", &late, 100_000_000).await.1, 2);
+    }
+
+    #[tokio::test]
+    async fn an_answer_that_runs_out_of_time_is_asked_for_in_parts() {
+        let bytes: ArrayRef = Arc::new(BinaryArray::from_iter_values([b"x"]));
+        let cut_after = |count: u64| {
+            let rows = (1..=count).map(|index| Ok(row_of(index, &bytes)));
+            let late = Err(warehouse::Error::Late(String::new()));
+            stream::iter(rows.chain([late]).collect::<Vec<_>>())
+        };
+        let answer = collect_range(cut_after(4), 100).await.unwrap();
+        assert!(matches!(answer, RangeRows::TooLarge { fits_before: Some(3) }), "{answer:?}");
+        assert!(collect_range(cut_after(0), 100).await.is_err());
+        assert!(collect_range(cut_after(4), 1).await.is_err());
     }
 
     #[tokio::test]
