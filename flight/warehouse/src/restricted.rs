@@ -3,6 +3,7 @@
 //! A household counts as restricted when all its members are. A device and its body readings go with their wearer.
 //! Homes are not people, and stay.
 
+use crate::database::lake::{IN_ORDER, OPEN_TABLE};
 use crate::database::readings_of_any;
 use schema::dictionary::{Belongs, Owner, belonging};
 use schema::sql::{identifier, literal};
@@ -54,6 +55,19 @@ pub(crate) fn without_restricted_readings(table: &str) -> Option<String> {
         _ => return None,
     };
     Some(format!(" ANTI JOIN {}", readings_of_any(RESIDENTS, kind, log_index)))
+}
+
+/// A query for [`OPEN_TABLE`], or else for [`IN_ORDER`], without the body readings of restricted people. The latter
+/// keeps an empty row for each, since `features_at` counts the readings of an entry that came before a move.
+pub(crate) fn open_readings_without_restricted(name: &str) -> String {
+    let spans = readings_of_any(RESIDENTS, "\"kind\"", "\"log_index\"");
+    if name == OPEN_TABLE {
+        return format!("FROM hearth.civil.{OPEN_TABLE} ANTI JOIN {spans}");
+    }
+    format!(
+        "SELECT CASE WHEN span.device IS NULL THEN COLUMNS(e.* EXCLUDE (log_index, recorded)) END, \
+         log_index, recorded FROM {IN_ORDER} AS e LEFT JOIN {spans}"
+    )
 }
 
 /// A test that is true for a table's other restricted rows and never NULL; `None` if it cannot have any. Its

@@ -89,6 +89,14 @@ fn district(folder: &Path) -> Warehouse {
     warehouse
 }
 
+fn expanded(sight: &Sight, sql: &str) -> String {
+    let view = |name: &str| {
+        let mut views = features::builtin::views().unwrap().into_iter();
+        Ok((Arc::new(views.find(|it| it.name() == name).unwrap()), Vec::new()))
+    };
+    expand_features_at(sight, sql, &view).unwrap().into_owned()
+}
+
 /// The texts of a result's last column.
 async fn texts(warehouse: &Warehouse, sight: &Sight, sql: &str) -> Vec<String> {
     let answer = warehouse.reader().seen_by(sight).query(sql, Vec::new()).await.expect(sql);
@@ -125,18 +133,88 @@ async fn body_readings_are_hidden_while_a_restricted_person_wore_the_device() {
 }
 
 #[tokio::test]
+async fn no_other_name_of_a_table_shows_a_restricted_person() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = district(folder.path());
+    let sight = Sight { hides_restricted: true, ..Sight::all() };
+    for name in ["hearth.internal.event_in_order", "internal.event_in_order"] {
+        let sql = format!("SELECT event_id FROM {name} WHERE device_id = 'watch' ORDER BY 1");
+        let seen = ["battery 15", "gait_speed 20", "gait_speed 9"];
+        assert_eq!(texts(&warehouse, &sight, &sql).await, seen, "{name}");
+    }
+    let street = Sight { regions: Some(vec!["99".to_owned()]), ..Sight::all() };
+    for (sight, sql, why) in [
+        (&sight, "FROM hearth.sensor_event_open", "while anybody is restricted"),
+        (&sight, "FROM histogram(resident, resident_key)", "while anybody is restricted"),
+        (&sight, "FROM pragma_storage_info('resident')", "while anybody is restricted"),
+        (
+            &street,
+            "FROM sensor_event_open, (WITH sensor_event_open AS (SELECT 1) SELECT 1)",
+            "take another",
+        ),
+    ] {
+        let error = warehouse.reader().seen_by(sight).check(sql).await.unwrap_err().to_string();
+        assert!(error.contains(why), "{sql}: {error}");
+    }
+}
+
+/// `r2` takes the watch back. In the next entry it measures, then `r1` moves out, and then the door opens.
+#[tokio::test]
+async fn a_restricted_body_reading_beside_a_move_counts_for_nobody_else() {
+    let folder = tempfile::tempdir().unwrap();
+    let warehouse = district(folder.path());
+    let (history, events) = (table("register_history"), table("sensor_event"));
+    let version = |register: &str, key: &str, log_index, events_before, cells: &str| {
+        let cells = [
+            ("register", Cell::text(register)),
+            ("key", Cell::text(key)),
+            ("log_index", Cell::Int(log_index)),
+            ("seq", Cell::Int(0)),
+            ("events_before", Cell::Int(events_before)),
+            ("recv_ts", Cell::Time(START_US)),
+            ("cells", Cell::text(cells)),
+        ];
+        row(history, &cells)
+    };
+    let reading = |device: &str, kind: &str| {
+        let cells = [
+            ("source", Cell::text("later")),
+            ("event_id", Cell::text(kind)),
+            ("device_id", Cell::text(device)),
+            ("dwelling_id", Cell::text("d1")),
+            ("kind", Cell::text(kind)),
+            ("value", Cell::Real(3.0)),
+            ("ts", Cell::Time(START_US + 42)),
+            ("recv_ts", Cell::Time(START_US + 42)),
+            ("log_index", Cell::Int(42)),
+        ];
+        row(events, &cells)
+    };
+    let worn = r#"{"device_id":"watch","kind":"gait_speed","resident_key":"r2"}"#;
+    let versions = vec![
+        version("attribution_row", "gait", 41, 0, worn),
+        version("resident", "r1", 42, 1, r#"{"household_id":"h3"}"#),
+    ];
+    let readings = vec![reading("watch", "gait_speed"), reading("door", "door")];
+    let appends = vec![(history, versions.into()), (events, readings.into())];
+    warehouse.record(&Recording { through: 42, appends, ..Recording::default() }).unwrap();
+    let asked = "SELECT concat_ws(' ', door_n_1d::INT, gait_speed_mean_7d::INT) FROM \
+                 features_at('fall_risk', (SELECT 'r1', TIMESTAMPTZ '2026-12-01 06:00:00Z'))";
+    for hides_restricted in [false, true] {
+        let sight = Sight { hides_restricted, ..Sight::all() };
+        assert_eq!(texts(&warehouse, &sight, &expanded(&sight, asked)).await, ["200 1"]);
+    }
+}
+
+#[tokio::test]
 async fn one_row_of_features_scans_only_its_own_home_and_device() {
     let folder = tempfile::tempdir().unwrap();
     let warehouse = district(folder.path());
-    let view = |name: &str| {
-        let mut views = features::builtin::views().unwrap().into_iter();
-        Ok((Arc::new(views.find(|it| it.name() == name).unwrap()), Vec::new()))
-    };
     let asked = "SELECT door_n_1d::INT::VARCHAR FROM \
                  features_at('fall_risk', (SELECT 'r1', TIMESTAMPTZ '2026-12-01 06:00:00Z'))";
     for hides_restricted in [false, true] {
         let sight = Sight { hides_restricted, ..Sight::all() };
-        let sql = expand_features_at(&sight, asked, &view).unwrap();
+        let sql = expanded(&sight, asked);
         assert_eq!(texts(&warehouse, &sight, &sql).await, ["200"]);
         let explain = format!("EXPLAIN (ANALYZE, FORMAT JSON) {sql}");
         let plan = texts(&warehouse, &sight, &explain).await.concat();

@@ -39,8 +39,8 @@ use crate::Error;
 pub use bucket::Bucket;
 pub(super) use erased::{ERASURE_TABLES, RETIRE_REPLACED};
 pub use slices::LakeTimes;
-pub(crate) use view::{EVENTS_OF, IN_ORDER, MIXED, in_order};
-pub(super) use view::{OPEN_TABLE, has_readings, open_table};
+pub(crate) use view::{EVENTS_OF, IN_ORDER, MIXED, OPEN_TABLE, in_order};
+pub(super) use view::{has_readings, open_table};
 
 /// The lake's folder beside the warehouse, where no other is said.
 const FOLDER: &str = "lake";

@@ -10,7 +10,7 @@ use crate::database::layout::remarks_of_view;
 use crate::database::paths::pattern;
 
 /// What the table is called once its name is that of the view.
-pub(in crate::database) const OPEN_TABLE: &str = "sensor_event_open";
+pub(crate) const OPEN_TABLE: &str = "sensor_event_open";
 /// A macro of two log indexes: at least the readings of `after < log_index <= through`. It fetches no file of others,
 /// and holds each against its hash: what it gives goes to peers and into backups.
 pub(crate) const EVENTS_OF: &str = "hearth.internal.events_of";

@@ -52,6 +52,7 @@ use super::{
     Relation,
     city::Snapshot,
     guard::{Checked, explained_at},
+    lake::has_readings,
     lexer::tokens,
     live_lists::random_handle,
     pool::Pool,
@@ -209,7 +210,7 @@ pub(super) fn scope(
     if checked.explains() && is_narrowed {
         return Err(Error::denied(EXPLAIN.to_owned()));
     }
-    let is_ours = |name: &str| world.is_ours(name);
+    let is_ours = |name: &str| world.is_ours(name) || sight.hides_restricted && has_readings(name);
     // Whoever sees everything asks as they like, also about the past.
     let mut found = if sight.is_all() { Found::trusting() } else { Found::default() };
     let lists: Vec<String> =
@@ -275,11 +276,16 @@ pub(super) fn scope(
 fn restrictions(world: &World, found: &Found) -> Result<Vec<Step>, Error> {
     let is_filtered = |name: &&String| {
         let filter = restricted_rows(name).or_else(|| without_restricted_readings(name));
-        world.table(name).is_some() && (!is_classed(name) || filter.is_some())
+        has_readings(name) || world.table(name).is_some() && (!is_classed(name) || filter.is_some())
     };
     if let Some(name) = found.qualified.iter().find(is_filtered) {
         return Err(Error::Query(format!(
             "while anybody is restricted, write {name} or civil.{name}"
+        )));
+    }
+    if let Some(name) = &found.takes_a_table {
+        return Err(Error::Query(format!(
+            "while anybody is restricted, the table function {name} cannot be used"
         )));
     }
     let view = |name: &String| {
@@ -291,7 +297,8 @@ fn restrictions(world: &World, found: &Found) -> Result<Vec<Step>, Error> {
 
 /// Every table of a FROM is one of ours, or the statement's own.
 fn check_names(world: &World, found: &Found, apart: &[FeatureTable]) -> Result<(), Error> {
-    if let Some(name) = found.named.iter().find(|name| world.taken.contains(*name)) {
+    let is_taken = |name: &&String| world.taken.contains(*name) || has_readings(name);
+    if let Some(name) = found.named.iter().find(is_taken) {
         return Err(Error::Query(format!(
             "WITH {name}: a table of the database has this name; take another"
         )));

@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 
+use super::super::lake::has_readings;
 use super::super::lexer::{Token, tokens};
 use crate::{CATALOG, SCHEMA};
 
@@ -36,7 +37,8 @@ fn qualified(words: &[Token<'_>], at: usize, is_table: &dyn Fn(&str) -> bool) ->
         let first = at.checked_sub(2)?;
         (words[first + 1].text == "." && name_of(words[first].text) == name).then_some(first)
     };
-    let schema = before(at, SCHEMA)?;
+    let internal = || before(at, "internal").filter(|_| has_readings(&name_of(words[at].text)));
+    let schema = before(at, SCHEMA).or_else(internal)?;
     let first = before(schema, CATALOG).unwrap_or(schema);
     let is_first = first == 0 || words[first - 1].text != ".";
     (is_first && is_table(&name_of(words[at].text))).then_some(first)

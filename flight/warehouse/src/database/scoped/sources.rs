@@ -6,7 +6,7 @@ use duckdb::Connection;
 use schema::dictionary::is_classed;
 use schema::sql::identifier;
 
-use super::super::{Relation, city::is_published};
+use super::super::{Relation, city::is_published, lake::has_readings};
 use super::{
     Step, World,
     cached::{self, CachedView},
@@ -14,10 +14,11 @@ use super::{
     definition, moment,
     names::of_copies,
     places::Keys,
+    restricted_keys::with_tables,
     site,
     tree::{Found, tree_of},
 };
-use crate::{Error, Sight};
+use crate::{Error, Sight, restricted::open_readings_without_restricted};
 
 /// A table or a view that a statement reads.
 struct Source {
@@ -107,6 +108,10 @@ pub(super) fn tables(
             view.below = std::mem::take(&mut below);
         }
         if is_skipped { &mut below } else { &mut steps }.push(made);
+    }
+    for name in named.iter().filter(|name| sight.hides_restricted && has_readings(name)) {
+        let text = with_tables(&open_readings_without_restricted(name), &mut key_tables);
+        steps.push(Step::Text(format!("CREATE TEMP VIEW {} AS {text}", identifier(name))));
     }
     Ok(key_tables.into_iter().map(Step::RestrictedKeys).chain(steps).collect())
 }

@@ -67,6 +67,9 @@ const LEAVES: [&str; 3] = ["value", "cast_type", "named_param_map"];
 /// What SHOW may list.
 const SHOWN: [&str; 4] = ["\"tables\"", "\"databases\"", "\"schemas\"", "__show_tables_expanded"];
 
+/// Table functions that read a table whose name is an argument.
+const TAKE_A_TABLE: [&str; 3] = ["histogram", "histogram_values", "pragma_storage_info"];
+
 /// A node of the tree.
 pub(super) type Node = Map<String, Value>;
 
@@ -81,6 +84,8 @@ pub(super) struct Found {
     pub(super) named: BTreeSet<String>,
     /// Functions that describe what there is, or `portrait`.
     pub(super) functions: BTreeSet<String>,
+    /// A function that reads a table which is not among `tables`, for who may ask anything.
+    pub(super) takes_a_table: Option<String>,
     /// Comparisons with what stands in the text.
     pub(super) filters: Vec<Filter>,
     pub(super) first_rows: Option<FirstRows>,
@@ -263,6 +268,8 @@ impl Found {
         }
         if name == PORTRAIT || functions::is_description(&name) {
             self.functions.insert(name);
+        } else if TAKE_A_TABLE.contains(&name.as_str()) {
+            self.takes_a_table = Some(name);
         }
         self.children(called)
     }
