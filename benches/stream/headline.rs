@@ -10,7 +10,8 @@ use std::path::Path;
 /// A rate is sustained while the p99 from an event to its stored score is below this.
 pub(super) const SUSTAINED_P99_MS: f64 = 50.0;
 /// The rates that are tried, in thousands of events a second: three to each doubling.
-const RATES: [u32; 16] = [5, 6, 8, 10, 13, 16, 20, 25, 32, 40, 50, 64, 80, 100, 128, 160];
+const RATES: [u32; 19] =
+    [5, 6, 8, 10, 13, 16, 20, 25, 32, 40, 50, 64, 80, 100, 128, 160, 200, 250, 320];
 
 pub(super) async fn run_pipeline(
     folder: &Path,

@@ -11,7 +11,7 @@ use crate::support::onnx;
 use crate::support::rivals::Redis;
 use parking_lot::Mutex;
 use prost::Message as _;
-use proto::hearth::AppendRequest;
+use proto::hearth::{AppendRequest, Event};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -21,6 +21,8 @@ use std::time::Instant;
 pub(super) const MODEL: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../models/zoo/subsidy_triage/model.onnx");
 const WIDTH: usize = 9;
+/// The consumer takes the messages that are waiting together, until it has so many events.
+const BATCH_EVENTS: usize = 1_000;
 /// The kinds that are read, each with the value above which it counts as a danger.
 const KINDS: [(&str, f32); 5] =
     [("respiration", 23.0), ("motion", 1.0), ("gas", 1.0), ("door", 1.0), ("heartbeat", 1.0)];
@@ -70,16 +72,28 @@ pub(super) async fn measure(
     Ok(run)
 }
 
-/// For each message: one round trip to Redis, one run of the model, and one message with the changed scores.
+/// The events that have arrived, and the subject that acknowledges them all.
+fn next_batch(nats: &mut Connection) -> anyhow::Result<(String, Vec<Event>)> {
+    let mut events = Vec::new();
+    loop {
+        let (ack, body) = nats.delivery()?;
+        events.extend(AppendRequest::decode(body.as_slice())?.events);
+        if events.len() >= BATCH_EVENTS || !nats.has_delivery() {
+            return Ok((ack, events));
+        }
+    }
+}
+
+/// For each batch: one round trip to Redis, one run of the model, and one message if scores have changed.
 fn consume(mut nats: Connection, redis_port: u16, mut runner: onnx::Runner) -> anyhow::Result<()> {
     let mut redis =
         redis::Client::open(format!("redis://127.0.0.1:{redis_port}/"))?.get_connection()?;
     let quiet = onnx::run(&mut runner, &[0.0; WIDTH], 1)?[0];
     let mut raised: HashMap<String, f32> = HashMap::new();
     loop {
-        let (ack, body) = nats.delivery()?;
+        let (ack, events) = next_batch(&mut nats)?;
         let (mut pipe, mut homes) = (redis::pipe(), Vec::new());
-        for event in AppendRequest::decode(body.as_slice())?.events {
+        for event in events {
             let Some(at) = KINDS.iter().position(|(kind, _)| *kind == event.kind) else { continue };
             let home = dwelling_of(&event.device_id);
             pipe.setrange(&home, 4 * at as isize, &(event.value() as f32).to_le_bytes()[..])
@@ -100,7 +114,9 @@ fn consume(mut nats: Connection, redis_port: u16, mut runner: onnx::Runner) -> a
                 raised.insert(home, score);
             }
         }
-        nats.post("scores", changed.join("\n").as_bytes())?;
+        if !changed.is_empty() {
+            nats.post("scores", changed.join("\n").as_bytes())?;
+        }
         nats.post(&ack, b"")?;
     }
 }

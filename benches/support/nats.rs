@@ -19,6 +19,8 @@ const SUBJECT: &str = "events";
 const INBOX: &str = "_INBOX.bench.";
 /// Past it the run has failed.
 const ANSWER_MAX: Duration = Duration::from_secs(20);
+/// How often a consumer is created until it is on the wanted server.
+const PLACEMENTS_MAX: usize = 64;
 
 /// When the servers flush what they write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,17 +112,28 @@ impl Nats {
         wait_for_leader(&self.clients, subject)
     }
 
-    /// The same, with a durable push consumer of that stream. Its state has one replica, which is the fastest.
+    /// The same, with a durable push consumer of that stream. Its state is only in the memory of the stream's leader,
+    /// which is the fastest. NATS picks the server at random, so a consumer elsewhere is created again.
     pub(crate) fn consumer(&self, subject: &str) -> anyhow::Result<Connection> {
         let mut connection = self.connect(subject)?;
         connection.writing.write_all(format!("SUB deliver.{subject} 2\r\n").as_bytes())?;
-        let config = json!({
-            "durable_name": "reader", "deliver_subject": format!("deliver.{subject}"), "num_replicas": 1,
-            "mem_storage": true, "ack_policy": if subject == SUBJECT { "all" } else { "none" },
-        });
-        let request = json!({ "stream_name": subject, "config": config }).to_string();
-        connection.ask(&format!("$JS.API.CONSUMER.DURABLE.CREATE.{subject}.reader"), &request)?;
-        Ok(connection)
+        let stream = connection.ask(&format!("$JS.API.STREAM.INFO.{subject}"), "")?;
+        for attempt in 0..PLACEMENTS_MAX {
+            let name = format!("reader{attempt}");
+            let config = json!({
+                "durable_name": name, "deliver_subject": format!("deliver.{subject}"), "num_replicas": 1,
+                "mem_storage": true, "ack_policy": if subject == SUBJECT { "all" } else { "none" },
+            });
+            let request = json!({ "stream_name": subject, "config": config }).to_string();
+            let create = format!("$JS.API.CONSUMER.DURABLE.CREATE.{subject}.{name}");
+            if connection.ask(&create, &request)?["cluster"]["leader"]
+                == stream["cluster"]["leader"]
+            {
+                return Ok(connection);
+            }
+            connection.ask(&format!("$JS.API.CONSUMER.DELETE.{subject}.{name}"), "")?;
+        }
+        anyhow::bail!("NATS puts no consumer on the leader of {subject}")
     }
 }
 
@@ -282,6 +295,11 @@ impl Connection {
     pub(crate) fn post(&mut self, subject: &str, body: &[u8]) -> anyhow::Result<()> {
         let head = format!("PUB {subject} {}\r\n", body.len());
         Ok(self.writing.write_all(&[head.as_bytes(), body, b"\r\n"].concat())?)
+    }
+
+    /// Whether the consumer's next message has begun to arrive.
+    pub(crate) fn has_delivery(&self) -> bool {
+        self.reading.buffer().starts_with(b"MSG ")
     }
 
     /// The consumer's next message, behind the subject that acknowledges it.
