@@ -30,6 +30,7 @@ fn main() -> anyhow::Result<()> {
         "model_run" => model_run::main(),
         "peers" => peers::main()?,
         "round_trip" => round_trip::main()?,
+        "same_work" => stream::same_work::main()?,
         "serving" => serving::main()?,
         "soak" => soak::main()?,
         "stream" => stream::main()?,

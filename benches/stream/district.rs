@@ -169,25 +169,41 @@ impl District {
     }
 
     /// Sends requests until one `is_too_late`, and starts the stopwatches for each probe.
-    async fn steady(
+    async fn steady<F>(
         &mut self,
         load: Load,
         stopwatches: &[Stopwatch],
         is_too_late: impl Fn(Instant) -> bool,
-    ) -> anyhow::Result<Run> {
+        mut send: impl FnMut(Client, Vec<Event>) -> F,
+    ) -> anyhow::Result<Run>
+    where
+        F: Future<Output = anyhow::Result<()>> + Send + 'static,
+    {
         let prepare = |due| {
             let (events, probe) =
                 (!is_too_late(due)).then(|| self.traffic.request(load.events_per_request))?;
             for (stopwatch, dwelling) in stopwatches.iter().zip(probe.iter().cycle()) {
                 stopwatch.start(dwelling.clone(), due);
             }
-            Some(append(self.client.clone(), events))
+            Some(send(self.client.clone(), events))
         };
         open_loop(load.period(), &self.cluster.pids, prepare).await
     }
 
     /// Times the appends and, where models are live, the probes' scores. Devices are moved meanwhile.
     pub(super) async fn run(&mut self, load: Load) -> anyhow::Result<Run> {
+        self.run_with(load, append).await
+    }
+
+    /// The same with another call in place of the append.
+    pub(super) async fn run_with<F>(
+        &mut self,
+        load: Load,
+        send: impl FnMut(Client, Vec<Event>) -> F,
+    ) -> anyhow::Result<Run>
+    where
+        F: Future<Output = anyhow::Result<()>> + Send + 'static,
+    {
         let (stopwatches, mut reading) = (Arc::new(<[Stopwatch; 2]>::default()), JoinSet::new());
         if let Some(model) = self.timed_model {
             let (mut scores, timed) =
@@ -206,7 +222,7 @@ impl District {
         reading.spawn(self.move_devices().await?);
         let (started, until) =
             (if self.timed_model.is_some() { &stopwatches[..] } else { &[] }, Instant::now() + RUN);
-        let mut run = self.steady(load, started, |due| due >= until).await?;
+        let mut run = self.steady(load, started, |due| due >= until, send).await?;
         reading.try_join_next().transpose()?.transpose()?;
         run.provisional = latency(&stopwatches[0].finish().await?);
         run.stored = latency(&stopwatches[1].finish().await?);
@@ -254,7 +270,7 @@ impl District {
             }
             Ok((seen.len(), last - begun))
         });
-        self.steady(load, &[], |_| counting.is_finished()).await?;
+        self.steady(load, &[], |_| counting.is_finished(), append).await?;
         self.settle().await?;
         counting.await?
     }

@@ -4,11 +4,11 @@ use super::district::District;
 use super::run::{Load, RUNS, Run};
 use super::{HIGH, LOW, office, pipeline};
 use crate::support::nats::{self, Flush};
-use crate::support::{onnx, servers};
+use crate::support::servers;
 use std::path::Path;
 
 /// A rate is sustained while the p99 from an event to its stored score is below this.
-pub(super) const SUSTAINED_P99_MS: f64 = 50.0;
+const SUSTAINED_P99_MS: f64 = 50.0;
 /// The rates that are tried, in thousands of events a second: three to each doubling.
 const RATES: [u32; 19] =
     [5, 6, 8, 10, 13, 16, 20, 25, 32, 40, 50, 64, 80, 100, 128, 160, 200, 250, 320];
@@ -18,8 +18,7 @@ pub(super) async fn run_pipeline(
     district: &District,
     (flush, load): (Flush, Load),
 ) -> anyhow::Result<Run> {
-    let runner = onnx::runners(Path::new(pipeline::MODEL), &onnx::library()?, 1)?.remove(0);
-    pipeline::measure(folder, (flush, load), runner, district.traffic.for_new_system()).await
+    pipeline::measure(folder, (flush, load), district.traffic.for_new_system()).await
 }
 
 pub(super) async fn compare_latency(folder: &Path, district: &mut District) -> anyhow::Result<()> {
@@ -84,7 +83,7 @@ pub(super) async fn compare_rates(folder: &Path, district: &mut District) -> any
          pipeline's {peer}.\n",
         f64::from(ours) / f64::from(peer)
     );
-    district.settle().await
+    Ok(())
 }
 
 pub(super) async fn highest_rate_of(district: &mut District) -> u32 {
@@ -96,7 +95,7 @@ pub(super) async fn highest_rate_of(district: &mut District) -> u32 {
 }
 
 /// Raises the rate until two in a row are not sustained. A run that fails, as under overload, is not sustained.
-pub(super) async fn highest_rate(mut run: impl AsyncFnMut(Load) -> anyhow::Result<Run>) -> u32 {
+async fn highest_rate(mut run: impl AsyncFnMut(Load) -> anyhow::Result<Run>) -> u32 {
     let (mut highest, mut misses) = (0, 0);
     for events_per_second in RATES.map(|it| it * 1_000) {
         match run(Load { events_per_second, ..LOW }).await {

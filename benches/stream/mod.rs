@@ -3,7 +3,7 @@
 //!
 //! `make bench-stream`. `HEARTH_PEOPLE` is how many older people, and `ARGS` may name some of [`PARTS`]. The prepared
 //! district is kept beside the program, or in `HEARTH_KEEP`. If `HEARTH_OLDER` names an earlier program, that is
-//! measured first, on a district of its own, and has a column in the table of the same work.
+//! measured first, on a district of its own.
 
 mod district;
 mod headline;
@@ -11,7 +11,7 @@ mod office;
 mod pipeline;
 mod prepared;
 mod run;
-mod same_work;
+pub(crate) mod same_work;
 mod traffic;
 mod watches;
 
@@ -19,42 +19,33 @@ use crate::support::etcd::Etcd;
 use crate::support::load::System as _;
 use district::{ACTIVATED, District};
 use run::{Load, RUN, RUNS, Run, open_loop};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
 /// The first three run on the prepared district, and the others on new ones of a tenth of its size.
-const PARTS: [&str; 6] = ["latency", "rate", "office", "same_work", "singles", "variants"];
+const PARTS: [&str; 5] = ["latency", "rate", "office", "singles", "variants"];
 const LOW: Load = Load { events_per_second: 5_000, events_per_request: 100 };
 const HIGH: Load = Load { events_per_second: 20_000, ..LOW };
 
 #[tokio::main(flavor = "current_thread")]
 pub(crate) async fn main() -> anyhow::Result<()> {
-    let people = benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000);
-    let named: Vec<_> = std::env::args().skip(1).filter(|it| it != "--bench").collect();
-    anyhow::ensure!(named.iter().all(|it| PARTS.contains(&it.as_str())), "the parts are {PARTS:?}");
-    let [on_prepared @ .., same_work, singles, variants] =
-        PARTS.map(|part| named.is_empty() || named.iter().any(|it| it == part));
-    // Beside the program, so that the logs lie on the disk that is measured.
-    let program = launcher::program();
-    let beside = program.parent().unwrap_or(Path::new("."));
-    let temporary = tempfile::tempdir_in(beside)?;
+    let [on_prepared @ .., singles, variants] = chosen(PARTS)?;
+    let (people, beside) = (people()?, beside_program());
+    let temporary = tempfile::tempdir_in(&beside)?;
     let (folder, kept) = (temporary.path(), benches::asked_path("HEARTH_KEEP"));
     let programs =
-        [("older", benches::asked_path("HEARTH_OLDER")), ("current", Some(program.clone()))];
+        [("older", benches::asked_path("HEARTH_OLDER")), ("current", Some(launcher::program()))];
     for (name, program) in programs {
         if let Some(program) = program.filter(|_| on_prepared.contains(&true)) {
             eprintln!("stream: measuring {}", program.display());
-            let kept = kept.as_deref().unwrap_or(beside).join(format!("stream-{name}-{people}"));
+            let kept = kept.as_deref().unwrap_or(&beside).join(format!("stream-{name}-{people}"));
             let district = Box::pin(prepared::open(program, &kept, people)).await?;
             Box::pin(measure_prepared(folder, district, on_prepared)).await?;
         }
     }
-    if same_work || singles || variants {
-        let files = simulate(folder, people / 10, &["--monitored", "0.5"])?;
-        if same_work {
-            Box::pin(same_work::compare(folder, &files)).await?;
-        }
+    if singles || variants {
+        let files = simulate_tenth(folder)?;
         if singles {
             Box::pin(compare_with_bare(folder, &files)).await?;
         }
@@ -63,6 +54,22 @@ pub(crate) async fn main() -> anyhow::Result<()> {
         }
     }
     Ok(())
+}
+
+/// Which parts the arguments name. Without arguments, all run.
+fn chosen<const N: usize>(parts: [&str; N]) -> anyhow::Result<[bool; N]> {
+    let named: Vec<_> = std::env::args().skip(1).filter(|it| it != "--bench").collect();
+    anyhow::ensure!(named.iter().all(|it| parts.contains(&it.as_str())), "the parts are {parts:?}");
+    Ok(parts.map(|part| named.is_empty() || named.iter().any(|it| it == part)))
+}
+
+fn people() -> anyhow::Result<u32> {
+    Ok(benches::asked("HEARTH_PEOPLE")?.unwrap_or(416_000))
+}
+
+/// Where the data goes, so that the logs lie on the disk that is measured.
+fn beside_program() -> PathBuf {
+    launcher::program().parent().unwrap_or(Path::new(".")).to_owned()
 }
 
 async fn measure_prepared(
@@ -76,6 +83,7 @@ async fn measure_prepared(
     }
     if rate {
         headline::compare_rates(folder, &mut district).await?;
+        district.settle().await?;
     }
     if office {
         headline::compare_office(folder, &mut district).await?;
@@ -94,6 +102,10 @@ async fn compare_with_bare(folder: &Path, files: &str) -> anyhow::Result<()> {
         "After its activation at {rate} events/s, `{ACTIVATED}` had scored {scored} residents within {took:.1?}.\n"
     );
     Ok(())
+}
+
+fn simulate_tenth(folder: &Path) -> anyhow::Result<String> {
+    simulate(folder, people()? / 10, &["--monitored", "0.5"])
 }
 
 /// Writes a district's current registers and gives their folder.

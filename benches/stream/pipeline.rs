@@ -27,14 +27,28 @@ const BATCH_EVENTS: usize = 1_000;
 const KINDS: [(&str, f32); 5] =
     [("respiration", 23.0), ("motion", 1.0), ("gas", 1.0), ("door", 1.0), ("heartbeat", 1.0)];
 
+pub(super) fn runner() -> anyhow::Result<onnx::Runner> {
+    Ok(onnx::runners(Path::new(MODEL), &onnx::library()?, 1)?.remove(0))
+}
+
+/// The score of a home after this reading, if its other readings are ordinary.
+pub(super) fn score_after(runner: &mut onnx::Runner, event: &Event) -> anyhow::Result<f32> {
+    let mut row = [0.0; WIDTH];
+    for (cell, (kind, limit)) in row.iter_mut().zip(KINDS) {
+        if event.kind == kind {
+            *cell = (event.value() as f32 - limit).max(0.0);
+        }
+    }
+    Ok(onnx::run(runner, &row, 1)?[0])
+}
+
 /// From sending an event until a subscriber has its score.
 pub(super) async fn measure(
     folder: &Path,
     (flush, load): (Flush, Load),
-    runner: onnx::Runner,
     mut traffic: Traffic,
 ) -> anyhow::Result<Run> {
-    let folder = tempfile::tempdir_in(folder)?;
+    let (folder, runner) = (tempfile::tempdir_in(folder)?, runner()?);
     let (nats, redis) = (Nats::start(folder.path(), flush)?, Redis::start(folder.path()).await?);
     let (events, mut scores) = (nats.consumer("events")?, nats.consumer("scores")?);
     let (port, stopwatch) = (redis.port, Arc::new(Stopwatch::default()));
@@ -57,7 +71,9 @@ pub(super) async fn measure(
         let prepare = |due| {
             let (events, probe) =
                 (due < until).then(|| traffic.request(load.events_per_request))?;
-            stopwatch.start(probe?, due);
+            if let Some(dwelling) = probe {
+                stopwatch.start(dwelling, due);
+            }
             let (publisher, request) =
                 (Arc::clone(&publisher), AppendRequest { events, ..AppendRequest::default() });
             Some(async move { publisher.lock().post("events", &request.encode_to_vec()) })

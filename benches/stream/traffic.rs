@@ -37,6 +37,8 @@ pub(super) struct Traffic {
     rng: ChaCha8Rng,
     sent: u64,
     probes: usize,
+    /// Of single events, one in so many is a probe.
+    pub singles_per_probe: u64,
 }
 
 impl Traffic {
@@ -45,7 +47,8 @@ impl Traffic {
         let probed = quiet.split_off(quiet.len() - quiet.len() / PROBED_EVERY);
         let watches = quiet.iter().take(WATCHES).map(|home| format!("d{home}-watch")).collect();
         // A district that is kept knows the ids of earlier runs.
-        Self { quiet, probed, watches, rng: rng(40), sent: now_us() as u64, probes: 0 }
+        let (sent, singles_per_probe) = (now_us() as u64, PROBED_EVERY as u64);
+        Self { quiet, probed, watches, rng: rng(40), sent, probes: 0, singles_per_probe }
     }
 
     /// For a system that has seen no probe. Only a high value changes its first score of a home.
@@ -104,11 +107,11 @@ impl Traffic {
         (0..count).map(one).collect()
     }
 
-    /// A request and the dwelling of its probe. Of single events, one in [`PROBED_EVERY`] is a probe.
+    /// A request and the dwelling of its probe.
     pub(super) fn request(&mut self, count: u32) -> (Vec<Event>, Option<String>) {
         let mut events = match count {
             2.. => self.with_samples(count as usize - 1),
-            _ if self.sent.is_multiple_of(PROBED_EVERY as u64) => Vec::new(),
+            _ if self.sent.is_multiple_of(self.singles_per_probe) => Vec::new(),
             _ => return (self.ordinary(1), None),
         };
         let (round, at) = (self.probes / self.probed.len(), self.probes % self.probed.len());
