@@ -77,6 +77,7 @@ pub(super) async fn compare_office(folder: &Path, district: &mut District) -> an
 pub(super) async fn compare_rates(folder: &Path, district: &mut District) -> anyhow::Result<()> {
     let flush = Flush::strictest(folder)?;
     let peer = highest_rate(async |load| run_pipeline(folder, district, (flush, load)).await).await;
+    anyhow::ensure!(peer > 0, "the pipeline sustained no rate: repeat it on a quiet machine");
     let ours = highest_rate_of(district).await;
     println!(
         "The highest rate with a p99 under {SUSTAINED_P99_MS} ms is {ours} events/s. That is {:.2} times the flushed \
