@@ -192,7 +192,8 @@ def test_an_erasure_takes_the_records_out_of_a_canteens_features(site):
     assert_served_and_trained([[3, 33, 33, 20], [1, 40, 40, 40]])
     receipt = site.privacy("Privacy/Erase", resident_key="leaves", reason="request")
     assert "NOT FINISHED" not in str(receipt.consequences)
-    assert_served_and_trained([[1, 3, 3, 3], [np.nan] * 4])
+    # The second canteen has no record left, so its features have their default.
+    assert_served_and_trained([[1, 3, 3, 3], [0, 0, 0, 0]])
 
 
 def test_retention_spares_the_records_of_a_resident_on_hold(site):

@@ -239,7 +239,7 @@ def test_a_join_names_no_resident_for_a_card_with_their_key(site):
         (f"SELECT model, entity, o.observed FROM {own} s {outcomes}", []),
         (f"SELECT s.*, o.observed FROM {own} s {outcomes}", []),
         (f"WITH s AS {own} SELECT s.entity AS card, s.model FROM s JOIN model_version v ON v.model = s.model", []),
-        (f"SELECT s.model, s.entity, r.resident_key FROM {own} s, resident r WHERE r.resident_key = 'r00'", ["r00"]),
+        (f"SELECT s.model, s.entity, r.resident_key FROM {own} s, resident r WHERE r.resident_key = 'r01'", ["r01"]),
         # It shows the resident's row.
         (f"SELECT s.model, s.entity, r.status FROM {own} s JOIN resident r ON r.resident_key = s.entity", ["9"]),
         # The model is that of another row.
