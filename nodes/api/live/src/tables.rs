@@ -88,7 +88,10 @@ impl Live for LiveTables {
     }
 
     fn feature_page(&self, scan: FeatureScan) -> (Vec<FeatureRow>, Option<FeatureScan>) {
-        live_features::feature_page(&self.api.replica.machine().read(), scan)
+        let state = self.api.replica.machine().read();
+        let (mut rows, next) = live_features::feature_page(&state, scan);
+        inference::hide_restricted_features(&state, &mut rows);
+        (rows, next)
     }
 
     fn feature_view(&self, name: &str) -> Result<Arc<FeatureView>, Error> {

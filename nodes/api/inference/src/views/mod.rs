@@ -5,5 +5,6 @@ pub(crate) mod backfill;
 pub(crate) mod budget;
 pub(crate) mod exact_rows;
 pub(crate) mod feast;
+pub(crate) mod restricted;
 pub(crate) mod service;
 mod shared_keys;

@@ -1,6 +1,7 @@
 //! The values of a request, read at one log index, and their message.
 
 use super::asked::{Asked, Keys, RowOf, Wanted, key_text};
+use crate::views::restricted::hidden_features;
 use features::{FeatureVector, FeatureView, Payload, Status as Found, ValueType};
 use prost_types::Timestamp;
 use proto::feast::serving::get_online_features_response::FeatureVector as Column;
@@ -39,7 +40,7 @@ impl Answer {
         let sent: BTreeMap<RowOf<'_>, Sent> = sent.collect::<Result<_, Status>>()?;
         let registers = &scores::ScoringState::inputs(state);
         for row in 0..rows {
-            let read: BTreeMap<RowOf<'_>, FeatureVector> = views
+            let read: BTreeMap<RowOf<'_>, (FeatureVector, BTreeSet<&str>)> = views
                 .iter()
                 .map(|(of, view)| {
                     let key = key_text(&asked.keys[of.2].values[row]);
@@ -53,11 +54,17 @@ impl Answer {
                         request,
                         keys: &asked.other_keys(view, row),
                     };
-                    (*of, state.features().read_asked(view, &asked))
+                    let hidden = hidden_features(state, view, key);
+                    (*of, (state.features().read_asked(view, &asked), hidden))
                 })
                 .collect();
             for (each, column) in wanted.iter().zip(&mut columns) {
-                if let Some(vector) = read.get(&each.row()) {
+                let Some((vector, hidden)) = read.get(&each.row()) else { continue };
+                if hidden.contains(each.view.features()[each.feature].name.as_str()) {
+                    column.values.push(Value { val: None });
+                    column.statuses.push(FieldStatus::NotFound.into());
+                    column.event_timestamps.push(timestamp(0));
+                } else {
                     // A missing sequence or vector has no default.
                     let has_default = each.view.features()[each.feature].shape().is_empty();
                     put(column, vector, each, asked.with_defaults && has_default);
