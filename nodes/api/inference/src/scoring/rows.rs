@@ -30,7 +30,12 @@ pub(crate) fn request_values<'a>(
             !takes(loaded, name) && routed.answering().any(|version| takes(version, name))
         };
         let own: Vec<_> = columns.iter().filter(|it| !is_for_another(it.0)).cloned().collect();
-        let sent = loaded.view().map_or(Ok(Sent::default()), |view| Sent::of(view, count, &own));
+        let sent = match own.iter().find(|it| !takes(loaded, it.0) && takes_key(routed, it.0)) {
+            Some((name, _)) => Err(format!(
+                "`{name}` is a key or a category, not a request value: pass it among the keys"
+            )),
+            None => loaded.view().map_or(Ok(Sent::default()), |view| Sent::of(view, count, &own)),
+        };
         let given = |at: &usize| match &sent {
             Ok(sent) => Ok(Given { request: sent.row(*at).to_vec(), ..Given::default() }),
             Err(why) => Err(ServingError::Invalid(why.clone())),

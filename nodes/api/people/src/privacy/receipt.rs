@@ -98,7 +98,11 @@ pub(super) fn order(replica: &Replica, actor: &str, reason: &str) -> String {
     let now_us = replica::clock::now_us();
     let local = replica.machine().read().zone().text(now_us).replace('T', " ");
     let local = format!("{local:.16}");
-    texts::privacy_ordered(actor, schema::utc::text(now_us), reason, local).encode()
+    let time = schema::utc::text(now_us);
+    if actor.is_empty() {
+        return texts::privacy_ordered_without_actor(time, reason, local).encode();
+    }
+    texts::privacy_ordered(actor, time, reason, local).encode()
 }
 
 pub(super) fn of_restriction(state: &State, key: &str, lift: bool) -> Result<Vec<String>, Status> {

@@ -26,6 +26,8 @@ schema::messages! {
     person_described(description): "This is {description}.", zh: "此人是：{description}。";
     privacy_ordered(actor, time, reason, local): "Ordered by {actor} at {time}: {reason}.",
         zh: "由 {actor} 于 {local} 下达：{reason}";
+    privacy_ordered_without_actor(time, reason, local): "Ordered at {time}: {reason}.",
+        zh: "于 {local} 下达：{reason}";
     person_is_erased(resident): "{resident} is erased", zh: "此人的信息已经删除。";
     restriction_absent(): "The person is not restricted, so nothing changes.", zh: "此人未被限制处理，不会有任何变化。";
     restriction_lifted(): "The person is scored, matched, found, reported and trained on again.",
