@@ -203,6 +203,12 @@ def keys(column: Any, name: str) -> list[str]:
     return texts
 
 
+def optional_keys(column: Any, name: str) -> Any:
+    """`keys` as an Arrow column, with null where a row has none."""
+    texts = pa.array(keys(column.drop_null(), name), pa.string())
+    return pc.replace_with_mask(pa.nulls(len(column), pa.string()), column.is_valid(), texts)
+
+
 def zone_of(name: str) -> tzinfo:
     """An IANA name, or an offset such as +08:00."""
     offset = re.fullmatch(r"(?:UTC)?([+-])(\d\d?):?(\d\d)?", name)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 from hashlib import sha256
@@ -17,7 +18,7 @@ from ..cluster import Refused
 from ..errors import HearthError, warn
 from ..progress import Progress
 from ..pushing import ANSWERING, Pushed
-from ..refusals import CODE_HEADER
+from ..refusals import CODE_HEADER, InvalidInputError
 from ..report import Report, report
 from ..subscription import Subscription
 from ..table import Table
@@ -58,6 +59,8 @@ class Inputs:
     versions: list[str]
     key: Key
     names: Optional[set[str]]
+    # Those of `names` that are categories, or keys of other entities.
+    keys: frozenset[str] = frozenset()
 
 
 class Model:
@@ -175,25 +178,37 @@ class Model:
 
     def score_one(self, key: Union[str, int], /, *, request_id: str = "",
                   keys: Optional[Mapping[str, Union[str, int]]] = None,
-                  **request: Union[float, str]) -> scores.Prediction:
-        """Scores one entity with these request values, and `keys` of other entities.
+                  **request: Union[float, str, None]) -> scores.Prediction:
+        """Scores one entity with these request values, categories and keys of other entities. None is not sent.
 
         It builds no frame, and raises what `score` calls an error."""
-        texts = {name: str(it) for name, it in (keys or {}).items()}
+        texts = {name: str(it) for name, it in (keys or {}).items() if it is not None}
         texts |= {name: it for name, it in request.items() if isinstance(it, str)}
-        answer = self._session.call("Scores/Score", model=self.name, version=self._version, entity=str(key), keys=texts,
-                                    request={name: it for name, it in request.items() if not isinstance(it, str)},
-                                    request_id=request_id)
+        numbers = {name: it for name, it in request.items() if it is not None and not isinstance(it, str)}
+        known = self._inputs.keys & numbers.keys() if self._inputs else set()
+        texts |= {name: columns.keys(columns.array([numbers[name]], name), name)[0] for name in known}
+        try:
+            answer = self._session.call("Scores/Score", model=self.name, version=self._version, entity=str(key),
+                                        request={name: it for name, it in numbers.items() if name not in known},
+                                        keys=texts, request_id=request_id)
+        except InvalidInputError:
+            # Only the view says which numbers are keys. It is read after a refusal, so other calls pay nothing.
+            if numbers:
+                with suppress(Refused):
+                    self._inputs = self._read_inputs()
+                if self._inputs and self._inputs.keys & numbers.keys() != known:
+                    return self.score_one(key, request_id=request_id, keys=keys, **request)
+            raise
         return scores.prediction(self._session, answer)
 
     def decide(self, event: Event, entity: Union[str, int, None] = None, /, *, request_id: str = "",
-               **request: float) -> scores.Prediction:
+               **request: Optional[float]) -> scores.Prediction:
         """Stores an event of `new_event`, and scores its key, or `entity`, as it was right after that event."""
         for name in (name for name, it in request.items() if isinstance(it, str)):
             raise HearthError(f"{name} is a text: a decision takes categories from the fields of its record")
         answer = self._session.call("Scores/Decide", model=self.name, version=self._version, events=event.messages(),
-                                    entity=None if entity is None else str(entity), request=request,
-                                    request_id=request_id)
+                                    entity=None if entity is None else str(entity), request_id=request_id,
+                                    request={name: it for name, it in request.items() if it is not None})
         self._session.changed_at = answer.log_index
         return scores.prediction(self._session, answer)
 
@@ -375,9 +390,10 @@ class Model:
             return self._inputs
         if not records[0].view:
             return Inputs(numbers, Key(("entity",)), None)
-        views = zip(records, map(self._view, records))
+        views = list(zip(records, map(self._view, records)))
         names = {name for each, view in views for name in (*each.features, *view.request, *view.keys)}
-        return Inputs(numbers, self._session.key_of(records[0].entity), names)
+        keys = frozenset(name for _, view in views for name in view.keys)
+        return Inputs(numbers, self._session.key_of(records[0].entity), names, keys)
 
     def _predict(self, entities: Entities, key: Optional[str],
                  explain: bool) -> tuple[dict[str, Any], scores.Predictions]:

@@ -60,8 +60,9 @@ class View:
            as_known: bool = False) -> Frame:
         """The features of each row's entity at the row's time, in a frame of the same kind, order and index.
 
-        Missing and expired values are the feature's default, as when a model is served, and those of an unknown entity
-        are NaN; a note counts them. With `as_known`, only what the cluster had received by each row's time counts.
+        Missing and expired values are the feature's default, as when a model is served, and those of an unknown or
+        restricted entity are NaN; a note counts them. With `as_known`, only what the cluster had received by each
+        row's time counts.
         """
         values, statuses = self._read_rows(rows, time, key, as_known)
         for line in _remarks(_coverage(values, statuses)):
@@ -85,10 +86,11 @@ class View:
         self._key, given = wanted, scores.read_entities(entities, wanted)
         key = wanted.require(given, key)
         keys, requested = columns.keys(given[key], key), self._requested(given)
+        others = {name: requested.pop(name).fill_null("").to_pylist() for name in self._message.keys}
         for name, column in requested.items():
             columns.require_values(column, name)
         numbers = {name: column.to_pylist() for name, column in requested.items()}
-        named = {self._message.entity: keys, **{name: numbers.pop(name) for name in self._message.keys}}
+        named = {self._message.entity: keys, **others}
         values: dict[str, list[Any]] = {name: [] for name in self.features}
         for part in batches(range(len(keys)), scores.ENTITIES_PER_CALL, f"reading {self}"):
             context = {name: {"val": [{"double_val": float(own[at])} for at in part]} for name, own in numbers.items()}
@@ -142,8 +144,11 @@ class View:
         # Each part reads the whole history of its entities, so it should have few of them.
         parts = self._session.sql.query_in_parts(statement, asked.sort_by("the key"), f"reading {self}")
         found = pa.concat_tables(parts)
-        ordered = [each.combine_chunks() for each in found.take(pc.sort_indices(found.column(0))).columns]
-        return dict(zip(self.features, ordered[1::2])), dict(zip(self.features, ordered[2::2]))
+        # `features_at` leaves out the rows of restricted people, which read as unknown here.
+        positions = pc.index_in(asked["the position"], found.column(0))
+        ordered = [each.combine_chunks() for each in found.take(positions).columns]
+        statuses = [each.fill_null(OUTCOMES["unknown"]) for each in ordered[2::2]]
+        return dict(zip(self.features, ordered[1::2])), dict(zip(self.features, statuses))
 
     def _read_rows(self, rows: Frame, time: Optional[Time], key: Optional[str],
                    as_known: bool) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -156,8 +161,7 @@ class View:
         requested = {name: given[name] for name in self._message.request if name in given}
         for name in (name for name, column in requested.items() if not columns.is_number(column)):
             raise HearthError(f"column {name} is a request value, and needs numbers unless it has category=True")
-        keys = {name: pa.array(columns.keys(columns.take(given, name), name), pa.string())
-                for name in self._message.keys}
+        keys = {name: columns.optional_keys(columns.take(given, name), name) for name in self._message.keys}
         return {**requested, **keys}
 
 
@@ -183,7 +187,8 @@ def _coverage(values: Mapping[str, Any], statuses: Mapping[str, Any]) -> list[di
 
 def _remarks(coverage: list[dict[str, Any]]) -> list[str]:
     total, unknown = sum(coverage[0][each] for each in OUTCOMES), coverage[0]["unknown"]
-    lines = [f"{unknown:,} of {total:,} rows are of entities that were unknown at their time"] if unknown else []
+    remark = f"{unknown:,} of {total:,} rows are of entities that were unknown at their time, or are restricted"
+    lines = [remark] if unknown else []
     for each in coverage:
         parts = [f"{outcome} in {each[outcome]:,} of {total:,} rows" for outcome in ("defaulted", "expired")
                  if each[outcome]] + ["constant"] * each["constant"]

@@ -4,6 +4,7 @@ import time
 from hashlib import sha256
 from struct import pack
 from types import SimpleNamespace
+from unittest.mock import patch
 
 import numpy as np
 import pandas as pd
@@ -90,6 +91,13 @@ def test_scores_and_a_decision_equal_pandas(site):
 
     model = site.h.model("claim")
     assert model.score_one(1, keys={"canteen_id": 2}).score == score(CLAIMS, 1, 2)
+    fresh = site.h.model(model.name)
+    assert fresh.score_one(1, canteen_id=2).score == score(CLAIMS, 1, 2)
+    with patch.object(fresh._session, "call", wraps=fresh._session.call) as call:
+        assert fresh.score_one(1, canteen_id=np.float64(2)).score == score(CLAIMS, 1, 2)
+    assert call.call_count == 1
+    with pytest.raises(hearth.HearthError, match="`tip`"):
+        fresh.score_one(1, canteen_id=2, tip=3)
     assert list(model.score(pd.DataFrame({"diner_id": [1, 5], "canteen_id": [1, 3]})).score) == [
         score(CLAIMS, 1, 1), score(CLAIMS, 5, 3)]
     with pytest.raises(hearth.HearthError, match="canteen_id"):
@@ -167,6 +175,11 @@ def test_composite_keys_equal_pandas_in_every_way_to_ask(site, pairs):
     found = site.h.sql("SELECT here, so_paid FROM features_at('guest', "
                        "(SELECT 'a,b' AS guest_id, now() AS ts, 'c' AS hall_id))")
     assert found.iloc[0].tolist() == [len(pairs.frame.query("guest_id == 'a,b' and hall_id == 'c'")), -1]
+
+    gaps = now[:3].copy()
+    gaps.iloc[0, gaps.columns.get_loc("way")] = gaps.iloc[1, gaps.columns.get_loc("hall_id")] = None
+    for found in (pairs.view.at(gaps), pairs.view.online(gaps)[X.columns]):
+        np.testing.assert_array_equal(found, pairs.wanted(gaps))
 
     fitted = LinearRegression().fit(X.astype(float), X @ [0.1, 0.3, 0.05, 0.7])
     site.h.push(fitted, X, name="pairs")

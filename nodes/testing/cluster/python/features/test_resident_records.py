@@ -122,6 +122,29 @@ def test_a_street_sees_its_own_residents_records_and_the_log_names_them(site):
         analyst.sql("FROM records.claim")
 
 
+def test_a_restricted_resident_keeps_a_row_of_a_training_set(site, capsys):
+    rows = now("r07", "r01", "r07", "r00").set_axis(list("hgfedcba"))
+    wanted = expected(rows).to_numpy(copy=True)
+    wanted[rows.resident_key == "r07"] = np.nan
+    site.privacy("Privacy/Restrict", resident_key="r07", reason="request")
+    try:
+        X = site.view.at(rows)
+        assert "4 of 8 rows are of entities that were unknown" in capsys.readouterr().err
+        assert list(X.index) == list(rows.index)
+        for found in (X, site.view.at(rows.to_dict("list")), site.view.online(rows)[site.view.features]):
+            np.testing.assert_array_equal(found, wanted)
+        np.testing.assert_array_equal(site.view.at(rows[:2]), wanted[:2])
+        assert site.view.coverage(rows).unknown.tolist() == [4] * 4
+        assert site.model.score(rows).score.isna().tolist() == np.isnan(wanted[:, 0]).tolist()
+
+        X = site.residents.view("regular", claims=site.claims.count("28d")).at(CLAIMS).dropna()
+        model = site.h.push(LinearRegression().fit(X, X.claims / 100), X, name="regular")
+        outcomes = model.backtest({"resident_key": ["r07", "r01"], "ts": [NOW] * 2}, days=7, thresholds=[0.06]).outcomes
+        assert outcomes.score.tolist() == approx([np.nan, 0.12], abs=1e-4, nan_ok=True)
+    finally:
+        site.privacy("Privacy/Restrict", resident_key="r07", reason="request", lift=True)
+
+
 def test_export_restriction_hold_and_erasure_reach_a_residents_records(site):
     key, privacy = "r04", site.privacy
     claim = {"resident_key": key, "canteen_id": "north", "yuan": 9}

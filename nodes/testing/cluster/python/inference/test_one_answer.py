@@ -63,7 +63,8 @@ def push_sum(h, view, name, weights, **options):
 
 
 def post(h, path, body):
-    request = urllib.request.Request(f"http://{h.http}{path}", json.dumps(body).encode())
+    headers = {"content-type": "application/json"} if path.startswith("/v1/rpc/") else {}
+    request = urllib.request.Request(f"http://{h.http}{path}", json.dumps(body).encode(), headers)
     with urllib.request.urlopen(request, timeout=30) as answer:
         return json.load(answer)
 
@@ -168,12 +169,18 @@ def test_every_way_to_ask_takes_a_category_as_text(h, rpc, cards, tmp_path):
     rows = pd.DataFrame({"card_id": range(4), "ts": NOW, "carrier": ["UA", "AA", "7", "UA"]})
     X = view.at(rows)
     assert list(X.united) == list(view.online(rows).united) == [1, 0, 0, 1]
+    for carriers, united, defaulted in ((["UA", None, "AA", "UA"], [1, 0, 0, 1], 1), (None, [0] * 4, 4)):
+        gaps = rows.assign(carrier=carriers)
+        assert list(view.at(gaps).united) == list(view.online(gaps).united) == united
+        assert view.coverage(gaps).defaulted[1] == defaulted
     model = h.push(LinearRegression().fit(X, X @ [1, 10]), X, name="flown").activate()
     for carrier, score in (("UA", 13), ("7", 3)):
         (tmp_path / "in.csv").write_text(f"card_id,carrier\n3,{carrier}\n")
         inputs = [{"name": name, "datatype": "BYTES", "shape": [1, 1], "data": [text]}
                   for name, text in (("entity", "3"), ("carrier", carrier))]
         many = {"model": "flown", "entities": ["3"], "keys": {"carrier": carrier}}
+        event = {"source": "desk", "event_id": carrier, "kind": "trip", "event_time_us": NOW.value // 1000,
+                 "attributes": {"card_id": "3", "carrier": carrier}}
         [of_file] = csv.DictReader(
             command(h, "score", "flown", "--file", tmp_path / "in.csv", "--out", "-").splitlines())
         assert [
@@ -184,10 +191,13 @@ def test_every_way_to_ask_takes_a_category_as_text(h, rpc, cards, tmp_path):
             float(of_file["score"]),
             model.score({"card_id": [3], "carrier": [carrier]}).score[0],
             model.score_one(3, carrier=carrier).score,
-            model.decide(trips.new_event(card_id=3, carrier=carrier)).score,
-        ] == approx([score] * 8, abs=1e-3)
-    with pytest.raises(hearth.HearthError, match="category `carrier`"):
-        model.score_one(3)
+            model.decide(trips.new_event(card_id=3, carrier=carrier), amount=None).score,
+            post(h, "/v1/rpc/Scores/Score", {"model": "flown", "entity": "3", "keys": {"carrier": carrier}})["score"],
+            post(h, "/v1/rpc/Scores/Decide", {"model": "flown", "events": [event]})["score"],
+        ] == approx([score] * 10, abs=1e-3)
+    for unsent in ({}, {"carrier": None}, {"keys": {"carrier": None}}):
+        with pytest.raises(hearth.HearthError, match="category `carrier`"):
+            model.score_one(3, **unsent)
 
 
 def test_an_outcome_and_an_explanation_are_of_the_score_that_the_caller_got(h, cards):
