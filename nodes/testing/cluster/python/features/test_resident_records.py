@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import numpy as np
 import pandas as pd
 import pytest
-from api_client import EAST, Api, load_district
+from api_client import EAST, Api, load_district, sos
 from launcher import until
 from payout_steps import refused
 from pytest import approx
@@ -143,6 +143,44 @@ def test_a_restricted_resident_keeps_a_row_of_a_training_set(site, capsys):
         assert outcomes.score.tolist() == approx([np.nan, 0.12], abs=1e-4, nan_ok=True)
     finally:
         site.privacy("Privacy/Restrict", resident_key="r07", reason="request", lift=True)
+
+
+HOME_VIEW = """
+name = "shared_home"
+version = 1
+entity = "dwelling"
+feature = [
+    { name = "pulse", kind = "heart_rate", aggregate = "max", window = "1d" },
+    { name = "twice", expression = "pulse * 2" },
+    { name = "calls", kind = "sos", aggregate = "count", window = "1d" },
+]
+"""
+
+
+def test_a_shared_home_hides_its_body_features_while_a_resident_is_restricted(site):
+    owner, people = site.owner, {"mate_a": 75, "mate_b": 72}
+    owner.load(dwelling=[{"dwelling_id": "flat", "building_id": f"b{EAST}"}],
+               household=[{"household_id": "mates", "dwelling_id": "flat", "size": 2}],
+               resident=[{"resident_key": key, "household_id": "mates", "status": "living"} for key in people],
+               device=[{"device_id": key, "dwelling_id": "flat", "kind": "wear", "wearer_key": key} for key in people])
+    owner("Views/Push", text=HOME_VIEW)
+    until(lambda: not owner("Views/Get", name="shared_home").HasField("backfill"), "the backfill ends", 60)
+    owner("Events/Append", events=[{**sos(key), "kind": "heart_rate", "value": it} for key, it in people.items()])
+
+    def assert_shown(**values):
+        online = site.h.view("shared_home").online(["flat"]).iloc[0]
+        assert {name: None if pd.isna(online[name]) else online[name] for name in values} == values
+        rows = site.secure.sql("SELECT feature, value FROM feature_current "
+                               "WHERE view = 'shared_home' AND entity_key = 'flat'")
+        assert {row["feature"]: row.get("value") for row in rows} == values
+
+    assert_shown(pulse=75, twice=150, calls=0)
+    site.privacy("Privacy/Restrict", resident_key="mate_a", reason="request")
+    owner("Events/Append", events=[sos("mate_a")])
+    assert_shown(pulse=None, twice=None, calls=1)
+    site.privacy("Privacy/Restrict", resident_key="mate_a", reason="request", lift=True)
+    until(lambda: count(site, "(FROM alert WHERE kind = 'sos')", "flat", "dwelling_id"), "the call has opened a case")
+    assert_shown(pulse=75, twice=150, calls=1)
 
 
 def test_export_restriction_hold_and_erasure_reach_a_residents_records(site):
