@@ -153,6 +153,7 @@ feature = [
     { name = "pulse", kind = "heart_rate", aggregate = "max", window = "1d" },
     { name = "twice", expression = "pulse * 2" },
     { name = "calls", kind = "sos", aggregate = "count", window = "1d" },
+    { name = "charge", kind = "battery", aggregate = "max", window = "1d" },
 ]
 """
 
@@ -174,13 +175,15 @@ def test_a_shared_home_hides_its_body_features_while_a_resident_is_restricted(si
                                "WHERE view = 'shared_home' AND entity_key = 'flat'")
         assert {row["feature"]: row.get("value") for row in rows} == values
 
-    assert_shown(pulse=75, twice=150, calls=0)
+    owner("Events/Append", events=[{**sos("mate_b"), "kind": "battery", "value": 80}])
+    assert_shown(pulse=75, twice=150, calls=0, charge=80)
     site.privacy("Privacy/Restrict", resident_key="mate_a", reason="request")
     owner("Events/Append", events=[sos("mate_a")])
-    assert_shown(pulse=None, twice=None, calls=1)
+    # A call for help is of the body too, and a battery of the place.
+    assert_shown(pulse=None, twice=None, calls=None, charge=80)
     site.privacy("Privacy/Restrict", resident_key="mate_a", reason="request", lift=True)
     until(lambda: count(site, "(FROM alert WHERE kind = 'sos')", "flat", "dwelling_id"), "the call has opened a case")
-    assert_shown(pulse=75, twice=150, calls=1)
+    assert_shown(pulse=75, twice=150, calls=1, charge=80)
 
 
 def test_export_restriction_hold_and_erasure_reach_a_residents_records(site):
